@@ -7,6 +7,7 @@ import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { reportFailingSources } from '@hoodcloud/controlplane/upcoming-outputs/failing-sources';
 import { remindOfUpgrades } from '@hoodcloud/controlplane/upcoming-outputs/upgrade-reminders';
 import { checksumOf } from '@hoodcloud/testkit/rows';
+import { setSigning } from '@hoodcloud/testkit/signing-rows';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DASHBOARD, DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
@@ -85,6 +86,9 @@ describe('with a fleet', () => {
     await remindOfUpgrades(api.database.db, new ChainFiles(api.snapshots), later);
     await reportFailingSources(api.database.db, later);
     await api.database.pool.query(`update nodes set state = 'healthy' where name like 'full-%' and name > 'full-0040'`);
+    await setSigning(api.database.db, 'validator-%');
+    await setSigning(api.database.db, 'hoodi-1', { unit: 'epoch' });
+    await setSigning(api.database.db, 'validator-07', { turns: 'MMMMMMMMM' });
     await keepAlive(api.database.db);
     await publishEvents(api.database.db);
   });
@@ -99,6 +103,7 @@ describe('with a fleet', () => {
       .toMatch(/5 succeeded1 failed3 in progress1 skipped14 waiting/);
     await expect.poll(() => row('Chains').textContent()).toMatch(/21 healthy3 upgrading.*19 on v0.20.45 on v0.21.0/);
     await region('Coming up').getByText('draft ready to adopt').first().waitFor();
+    await row('Chains').getByRole('link', { name: '23 of 24 validators signing, 1 not signing' }).waitFor();
     expect(await pageProblems(tab, 'overview')).toEqual([]);
     await region('Needs attention')
       .getByText(/^The registry source keeps failing[^.]+\.$/)

@@ -26,6 +26,7 @@ import { PlansPage } from './pages/plans-page.tsx';
 import { PoliciesPage } from './pages/policies-page.tsx';
 import { RolloutPage } from './pages/rollout-page.tsx';
 import { RolloutsPage } from './pages/rollouts-page.tsx';
+import { SigningPage } from './pages/signing-page.tsx';
 import { UpcomingPage } from './pages/upcoming-page.tsx';
 import { UpcomingUpgradePage } from './pages/upcoming-upgrade-page.tsx';
 import { SessionGate } from './session/session.tsx';
@@ -69,6 +70,7 @@ export function App() {
                     <Route path={DASHBOARD_PATHS.plans} element={<PlansPage />} />
                     <Route path={DASHBOARD_PATHS.newPlan} element={<NewPlanPage />} />
                     <Route path={DASHBOARD_PATHS.plan} element={<PlanPage />} />
+                    <Route path={DASHBOARD_PATHS.signing} element={<SigningPage />} />
                     <Route path={DASHBOARD_PATHS.fleet} element={<FleetPage />} />
                     <Route path={DASHBOARD_PATHS.node} element={<NodePage />} />
                     <Route path={DASHBOARD_PATHS.groups} element={<GroupsPage />} />

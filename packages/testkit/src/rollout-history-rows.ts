@@ -45,18 +45,25 @@ export async function insertObservedRollout(db: Database, name: string): Promise
              jsonb_build_object('phase', key), ${startedAt}::timestamptz + make_interval(secs => value::int)
         from jsonb_each_text(${json(PHASES)}::jsonb) where ${startedAt}::timestamptz is not null
        order by value::int`.execute(db);
-    await insertHeartbeats(db, nodeId, index === 0 ? startedAt : null);
+    await insertHeartbeats(db, nodeId, index === 0 ? startedAt : null, startedAt);
   }
   return rolloutId;
 }
 
-/** One every 10 s, on a chain with a block every 5 s. */
-async function insertHeartbeats(db: Database, nodeId: string, losesPeersAt: Date | null): Promise<void> {
+/** One every 10 s, on a chain with a block every 5 s. The new version needs 3 GB instead of 2. */
+async function insertHeartbeats(
+  db: Database,
+  nodeId: string,
+  losesPeersAt: Date | null,
+  upgradedAt: Date | null,
+): Promise<void> {
   await sql`
-    insert into node_heartbeats (node_id, session_id, received_at, components, judged)
+    insert into node_heartbeats (node_id, session_id, received_at, lag, components, judged)
     select ${nodeId}, gen_random_uuid(), at,
+           case when at - ${upgradedAt}::timestamptz between '15 s' and '45 s' then 3 else 0 end,
            jsonb_build_array(jsonb_build_object('binary_name', 'cometbft', 'metrics', jsonb_build_array(
-             jsonb_build_object('name', 'comet_peers', 'value', case when at > ${losesPeersAt} then 25 else 40 end)))),
+             jsonb_build_object('name', 'comet_peers', 'value', case when at > ${losesPeersAt} then 25 else 40 end)),
+             'memory_bytes', (case when at > ${upgradedAt} then 3 else 2 end * 2 ^ 30)::bigint::text)),
            jsonb_build_object('height', 4181000 - 2 * beat)
       from generate_series(0, 180) as beat, lateral (select now() - beat * interval '10 s' as at) t`.execute(db);
 }

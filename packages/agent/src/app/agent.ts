@@ -15,6 +15,7 @@ import { openChannel, platform } from '../connection/gateway-channel.ts';
 import { GatewayClient } from '../connection/gateway-client.ts';
 import { gatewayFiles } from '../connection/gateway-files.ts';
 import { Heartbeat } from '../connection/heartbeat.ts';
+import { logReporter } from '../connection/log-report.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { readGovernance } from '../governance/read-governance.ts';
 import { faultPointFromEnvironment } from '../host/fault-point.ts';
@@ -207,6 +208,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
         observeOnly ? refusePreflight(preflight) : selfUpgrade.preflight(preflight, handler),
       onGovernanceQuery: (query) => readGovernance(query, components),
       onSyncVerdict: (verdict) => rotation.onVerdict(verdict),
+      onLogQuery: logReporter(components),
       onResultAck: (commandId) => {
         const result = router.onResultAck(commandId);
         if (result !== null && changesNode(result)) heartbeat.hasten();

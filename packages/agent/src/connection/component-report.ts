@@ -11,6 +11,7 @@ import type { ConsensusRound } from '@hoodcloud/domain/fork/consensus-round';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import type { Checkpoints } from '../checkpoint/checkpoints.ts';
 import { describeError } from '../errors/agent-error.ts';
+import { residentBytes } from '../host/process-table.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
@@ -85,6 +86,8 @@ export async function reportOn(
   });
   // It follows the status, so that an answer is never credited to a later process.
   const signing = await component.signing?.report(wanted === NOTHING ? null : wanted.probes, status);
+  // Memory is only shown, so a failure to read it must not make the component look down.
+  const memory = status.mainPid ? await residentBytes(status.mainPid).catch(() => null) : null;
   const report = {
     binaryName,
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],
@@ -94,6 +97,7 @@ export async function reportOn(
     mainPid: status.mainPid ?? 0,
     mainPidStartedAt: BigInt(status.mainPidStartedAt ?? 0),
     restarts: status.restarts,
+    ...(memory !== null && { memoryBytes: BigInt(memory) }),
     runningChecksum: status.runningChecksum ?? '',
     installedChecksum: status.installedChecksum ?? '',
     metrics: metrics.samples.map((sample) => ({ ...sample })),

@@ -11,6 +11,8 @@ import {
   type GovernanceQuery,
   type GovernanceReport,
   type HelloSchema,
+  type LogQuery,
+  type LogReport,
   type Preflight,
   type PreflightResult,
   type SyncVerdict,
@@ -35,6 +37,8 @@ export interface GatewayListener {
   /** Never rejects. */
   readonly onGovernanceQuery: (query: GovernanceQuery) => Promise<GovernanceReport>;
   readonly onSyncVerdict: (verdict: SyncVerdict) => void;
+  /** Never rejects. */
+  readonly onLogQuery: (query: LogQuery) => Promise<LogReport>;
   readonly onResultAck: (commandId: string) => void;
   /** The stream has ended; nothing can be sent until the next welcome. */
   readonly onLost: () => void;
@@ -155,6 +159,9 @@ export class GatewayClient {
         break;
       case 'syncVerdict':
         listener.onSyncVerdict(message.value);
+        break;
+      case 'logQuery':
+        void listener.onLogQuery(message.value).then((value) => this.send({ case: 'logReport', value }));
         break;
       case 'resultAck':
         listener.onResultAck(message.value.commandId);

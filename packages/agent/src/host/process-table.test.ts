@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { FileHashes, hashFile } from './file-hash.ts';
-import { ageMs, executableOf, isAlive, readProcess } from './process-table.ts';
+import { ageMs, executableOf, isAlive, readProcess, residentBytes } from './process-table.ts';
 
 let folder: string;
 let child: ChildProcess;
@@ -62,4 +62,16 @@ it('says nothing runs when the process has gone', async () => {
   await once(child, 'exit');
   expect(await readProcess(pid)).toBeNull();
   expect(await executableOf(pid)).toBeNull();
+});
+
+it('counts the memory of a node behind a wrapper script, and none once it has gone', async () => {
+  const node = 'globalThis.kept = Buffer.alloc(2 ** 27, 1); console.log(); process.stdin.resume()';
+  const wrapper = spawn('/bin/sh', ['-c', '"$0" -e "$1"; true', process.execPath, node]);
+  await once(wrapper.stdout, 'data');
+  const bytes = await residentBytes(wrapper.pid ?? 0);
+  wrapper.stdin.end();
+  await once(wrapper, 'exit');
+  expect(bytes).toBeGreaterThan(2 ** 27);
+  expect(bytes).toBeLessThan(2 ** 28);
+  expect(await residentBytes(wrapper.pid ?? 0)).toBeNull();
 });

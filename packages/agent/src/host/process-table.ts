@@ -1,4 +1,4 @@
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { errnoOf } from '../errors/agent-error.ts';
 
 /** Identifies a process uniquely: a pid can be reused, but not with the same start time. */
@@ -65,6 +65,36 @@ export async function executableOf(pid: number): Promise<string | null> {
 export async function ageMs(process: ProcessIdentity): Promise<number> {
   const uptime = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]);
   return Math.max(0, (uptime - process.startedAt / TICKS_PER_SECOND) * 1000);
+}
+
+/** Children are listed per thread. A launcher has few threads, and a node can have thousands. */
+const THREADS_SEARCHED = 64;
+const PROCESSES_COUNTED = 32;
+
+/**
+ * The resident memory of a process and its descendants in bytes, since a main process may be only a script or Cosmovisor.
+ * Null when it has gone.
+ */
+export async function residentBytes(pid: number): Promise<number | null> {
+  const family = new Set([pid]);
+  let kibibytes = 0;
+  for (const member of family) {
+    kibibytes += Number(/^VmRSS:\s*(\d+)/m.exec(readProcFile(`/proc/${member}/status`) ?? '')?.[1] ?? 0);
+    for (const child of childrenOf(member)) if (family.size < PROCESSES_COUNTED) family.add(child);
+  }
+  return kibibytes === 0 ? null : kibibytes * 1024;
+}
+
+function childrenOf(pid: number): number[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`)
+      .slice(0, THREADS_SEARCHED)
+      .flatMap((thread) => readProcFile(`/proc/${pid}/task/${thread}/children`)?.match(/\d+/g) ?? [])
+      .map(Number);
+  } catch (error) {
+    if (isGone(error)) return [];
+    throw error;
+  }
 }
 
 /** Changes with every boot of the host. */

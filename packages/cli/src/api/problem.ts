@@ -31,6 +31,12 @@ export function apiError(status: number, body: unknown, request: string): ApiErr
   return new ApiError(status, code, message, { details: details(problem), next: nextCommand(status, code) });
 }
 
+/** For a `catch` on a request that an older control plane does not know. */
+export function nullIfMissing(error: unknown): null {
+  if (error instanceof ApiError && error.status === 404) return null;
+  throw error;
+}
+
 function details({ violations, errors }: ProblemBody): string[] {
   const rules = list(violations).map(({ rule, code, message }) => {
     const name = rule === undefined ? code : `rule ${rule}`;

@@ -65,6 +65,9 @@ const COMMANDS: Readonly<Record<string, string>> = {
   skipRolloutGroupComponent: `group skip ${ID}`,
   listNodes: 'node list',
   getNode: `node show ${ID}`,
+  getNodeMetrics: `node metrics ${ID}`,
+  getNodeLogs: `node logs ${ID}`,
+  listValidators: 'signing',
   createNode: 'node add validator-1 --chain demo --type full',
   createJoinToken: `node join-token ${ID}`,
   nameVersion: `node name-version ${ID} noded v1`,
@@ -150,14 +153,14 @@ function answer({ method, path }: SentRequest): { status?: number; body: unknown
   if (/deliveries\/[^/]+$/.test(bare)) return { body: { ...ITEM, status: 'delivered' } };
   if (/upcoming-upgrades\/[^/]+\/manifest$/.test(bare)) return { body: { upgrade_id: 'v2', content: '' } };
   if (/summary$/.test(bare)) return { body: { chains: [], states: [], zones: [], versions: [] } };
-  if (/(audit|upgrades|sources)$/.test(bare)) return { body: { items: [], next_cursor: null } };
+  if (/(audit|upgrades|sources|validators)$/.test(bare)) return { body: { items: [], next_cursor: null } };
   if (/chains$/.test(bare)) return { body: { items: [CHAIN] } };
   if (/nodes\?.*chain_profile_id=demo/.test(path)) return { body: { items: [NODE], next_cursor: null } };
   if (/(batches|manifests|files|approvals)$/.test(bare)) return { body: { items: [] } };
   if (/chains\/demo$/.test(bare)) return { body: CHAIN };
   if (/release/.test(bare) && method === 'GET') return { status: 404, body: {} };
   if (/timeline$/.test(bare)) return { body: { items: [], next_cursor: null } };
-  if (/logs$/.test(bare)) return { body: { node_name: 'a', lines: [] } };
+  if (/logs$/.test(bare)) return { body: { node_name: 'a', lines: [], items: [] } };
   if (method === 'GET' && /(nodes|incidents|rollouts|groups|channels|deliveries|api-keys|grants|tokens)$/.test(bare))
     return { body: { items: [ITEM], next_cursor: null } };
   return { body: { ...ITEM, problems: [], ...rolloutView({ status: 'canceled', direction: 'rollback' }) } };

@@ -26,6 +26,7 @@ import { addPlanCommands } from '../plans/plan-commands.ts';
 import { addPolicyCommands } from '../policies/policy-commands.ts';
 import { addPresetCommands } from '../presets/preset-commands.ts';
 import { addRolloutCommands } from '../rollouts/rollout-commands.ts';
+import { addSigningCommand } from '../signing/signing-command.ts';
 import { addUpcomingCommands } from '../upcoming/upcoming-commands.ts';
 import { addUpgradeCommand } from '../upgrade/upgrade-command.ts';
 import { addUploadCommands } from '../uploads/upload-commands.ts';
@@ -36,6 +37,7 @@ const AFTER = `
 Examples:
   $ hoodctl login --url http://localhost:8080          store the URL and key for later commands
   $ hoodctl node list                                  the fleet and what each node runs
+  $ hoodctl signing                                    whether each validator signs
   $ hoodctl upgrade celestia-mocha v1.5.0              find the release, verify it and roll it out
   $ hoodctl rollout plan  --chain celestia-mocha --type full --upgrade v1.5.0-hotfix
   $ hoodctl rollout create --chain celestia-mocha --type full --upgrade v1.5.0-hotfix --strategy canary --start --watch
@@ -78,6 +80,7 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
   addNodeCommands(program, act);
   addJoinCommands(program, act);
   addOverviewCommand(program, act);
+  addSigningCommand(program, act);
   addApprovalCommands(program, act);
   addChainCommands(program, act);
   addPresetCommands(program, act);

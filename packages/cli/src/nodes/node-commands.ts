@@ -7,6 +7,7 @@ import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
 import { pairs } from '../command/pairs-option.ts';
 import { addHoldCommands } from './hold-commands.ts';
+import { addMonitoringCommands, printChartsAndLogs } from './monitoring-commands.ts';
 import { nodeHistory, nodeSummary } from './node-history.ts';
 import { renderJoinToken, renderNode, renderNodes, renderReasons } from './node-text.ts';
 
@@ -101,6 +102,7 @@ export function addNodeCommands(program: Command, act: Act): void {
     .description('remove a node from the fleet; its history is kept, and it keeps running on its host')
     .option('--reason <text>', 'why, for the audit log')
     .action(act<{ reason?: string }>(remove));
+  addMonitoringCommands(node, act);
   addHoldCommands(node, act);
 }
 
@@ -125,6 +127,7 @@ async function show(io: CommandIo, [given = '']: readonly string[]): Promise<voi
   const api = await io.api();
   const node = await api.get<NodeDetail>(PATHS.node(await resolveNodeId(api, given)));
   io.answer(node, (answer) => renderNode(answer, io.context.now()));
+  if (io.format === 'table') await printChartsAndLogs(io, node);
 }
 
 async function why(io: CommandIo, [given = '']: readonly string[]): Promise<void> {

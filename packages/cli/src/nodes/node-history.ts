@@ -1,5 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { FleetSummary, NodeUpgradeView } from '@hoodcloud/contracts/http/nodes';
+import { missedText } from '@hoodcloud/contracts/http/signing-text';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { allPages } from '../api/all-pages.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
@@ -32,10 +33,14 @@ function renderUpgrades(upgrades: readonly NodeUpgradeView[], now: Date): string
     one.status,
     one.attempts,
     one.duration_ms === null ? undefined : renderDuration(one.duration_ms),
+    missedText(one.missed),
     one.error_message ?? one.reason?.sentence,
     one.rollout_id,
   ]);
-  return renderTable(['started', 'upgrade', 'direction', 'status', 'attempts', 'duration', 'reason', 'rollout'], rows);
+  return renderTable(
+    ['started', 'upgrade', 'direction', 'status', 'attempts', 'duration', 'missed', 'reason', 'rollout'],
+    rows,
+  );
 }
 
 function renderSummary({ chains, states, zones, versions }: FleetSummary): string {

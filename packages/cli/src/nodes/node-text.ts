@@ -1,9 +1,20 @@
-import { checkpointText, componentProblems, processText, stateText } from '@hoodcloud/contracts/http/component-text';
+import {
+  checkpointText,
+  componentProblems,
+  lagText,
+  nodeHealthText,
+  noLagText,
+  processText,
+  readingText,
+  stateText,
+} from '@hoodcloud/contracts/http/component-text';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
-import { renderAge } from '@hoodcloud/domain/time/duration-text';
+import { SIGNING_LABELS } from '@hoodcloud/contracts/http/signing-text';
+import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
+import { signingPairs } from '../signing/signing-grid.ts';
 
 export function renderNodes(nodes: readonly NodeView[], now: Date): string {
   const rows = nodes.map((node) => [
@@ -13,20 +24,33 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
     stateText(node),
     node.quarantined_at ? 'quarantined' : node.online ? 'online' : 'offline',
     node.height,
+    node.lag_blocks,
+    node.signing && SIGNING_LABELS[node.signing.status],
     node.components.map((part) => `${part.binary_name} ${part.binary_version ?? 'unknown'}`).join(', '),
     renderAge(node.last_heartbeat_at, now),
     node.holds.map(({ kind, version }) => (kind === 'hold' ? 'held' : `pinned to ${version}`)).join(', '),
   ]);
-  return renderTable(['node', 'chain', 'type', 'state', 'agent', 'height', 'versions', 'heartbeat', 'holds'], rows);
+  return renderTable(
+    ['node', 'chain', 'type', 'state', 'agent', 'height', 'lag', 'signing', 'versions', 'heartbeat', 'holds'],
+    rows,
+  );
 }
 
-export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why'>>, now: Date): string {
+export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why' | 'readings'>>, now: Date): string {
   const head = renderPairs([
     ['Node', `${node.name} (${node.id})`],
     ['Chain', `${node.chain_profile_id} (${node.node_type})`],
     ['State', stateText(node)],
-    ['Health', `${node.application_health}, ${node.sync_status}`],
+    ['Health', nodeHealthText(node)],
+    ...(node.signing ? signingPairs(node.signing) : []),
     ['Height', node.height],
+    ['Lag', node.lag_blocks === undefined ? undefined : (lagText(node) ?? `unknown: ${noLagText(node)}`)],
+    [
+      'Block age',
+      node.online && node.height_grew_at ? renderDuration(now.getTime() - Date.parse(node.height_grew_at)) : undefined,
+    ],
+    ['Peers', readingText(node, 'peers') ?? undefined],
+    ['Memory', readingText(node, 'memory_bytes') ?? undefined],
     ['Agent', agentOf(node, now)],
     ['Clock skew', node.clock_skew_ms === null ? undefined : `${node.clock_skew_ms} ms`],
     ...node.components.flatMap((part) => {
@@ -51,18 +75,19 @@ function agentOf(node: NodeView, now: Date): string {
   return `${node.online ? 'online' : 'offline'}, last heartbeat ${renderAge(node.last_heartbeat_at, now)}`;
 }
 
-function renderComponents({ components }: NodeView): string {
+function renderComponents({ components, online }: NodeView): string {
   const rows = components.map((part) => [
     part.binary_name,
     part.runtime_type,
     processText(part),
+    online ? part.health : 'unknown',
     part.restarts,
     part.binary_version ?? 'unknown',
     part.version_source,
     part.running_checksum,
   ]);
   const table = renderTable(
-    ['component', 'runtime', 'process', 'restarts', 'version', 'version source', 'running checksum'],
+    ['component', 'runtime', 'process', 'health', 'restarts', 'version', 'version source', 'running checksum'],
     rows,
   );
   const drifted = components.flatMap(({ configs = [] }) => configs.filter(({ state }) => state !== 'as_written'));

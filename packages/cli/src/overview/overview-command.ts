@@ -1,6 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { Overview } from '@hoodcloud/contracts/http/overview';
 import { ATTENTION_LABELS, componentVersionsText, healthText } from '@hoodcloud/contracts/http/overview-text';
+import { reportsSigning, signingCountsText } from '@hoodcloud/contracts/http/signing-text';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
@@ -19,10 +20,14 @@ async function show(io: CommandIo): Promise<void> {
   io.answer(overview, (shown) => renderOverview(shown, io));
 }
 
-function renderOverview({ attention, attention_total, upcoming, running, chains }: Overview, io: CommandIo): string {
+function renderOverview(
+  { attention, attention_total, upcoming, running, chains, validators }: Overview,
+  io: CommandIo,
+): string {
   const now = io.context.now();
   const unlisted = attention_total - attention.length;
   const sections = [
+    reportsSigning(validators) ? `${signingCountsText(validators)}. See each: hoodctl signing\n` : '',
     section(
       ['needs attention', 'subject', 'since', 'message'],
       attention.map((one) => [ATTENTION_LABELS[one.kind], one.title, renderAge(one.since, now), one.message]),

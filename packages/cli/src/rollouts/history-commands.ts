@@ -1,6 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { NodeTimeline, RolloutMetrics } from '@hoodcloud/contracts/http/rollout-history';
 import { attemptSpans, downtimeText, phasesText } from '@hoodcloud/contracts/http/timeline-text';
+import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { resolveRolloutId } from '../api/resolve-id.ts';
@@ -18,7 +19,7 @@ export function addHistoryCommands(rollout: Command, act: Act): void {
   rollout
     .command('metrics')
     .argument('<id>', 'the rollout, or "latest"')
-    .description('compare block rate and peers before and after the upgrade, for the first batch and the rest')
+    .description('compare block rate, peers and memory before and after the upgrade, and with other nodes')
     .action(act(metrics));
 }
 
@@ -40,11 +41,24 @@ async function metrics(io: CommandIo, [given = '']: readonly string[]): Promise<
   const api = await io.api();
   const answer = await api.get<RolloutMetrics>(PATHS.rolloutMetrics(await resolveRolloutId(api, given)));
   const heads = ['group', 'nodes', 'sampled', 'blocks/min before', 'after', 'peers before', 'after'];
-  io.answer(answer, ({ series }) => renderTable(heads, series.map(metricsRow)));
+  io.answer(answer, ({ series, memory = [] }) => renderTable(heads, series.map(metricsRow)) + memoryTable(memory));
 }
 
 function metricsRow(one: RolloutMetrics['series'][number]): unknown[] {
   const figures = [one.blocks_per_minute, one.median_peers].flatMap(({ before, after }) => [before, after]);
   const rounded = figures.map((value) => (value === null ? null : Number(value.toFixed(1))));
   return [one.group.replace('_', ' '), one.nodes, one.sampled_nodes, ...rounded];
+}
+
+function memoryTable(memory: NonNullable<RolloutMetrics['memory']>): string {
+  if (memory.length === 0) return '';
+  const rows = memory.map((one) => [
+    one.node_type,
+    one.group,
+    one.nodes,
+    one.sampled_nodes,
+    one.before_bytes && bytesText(one.before_bytes),
+    bytesText(one.now_bytes),
+  ]);
+  return `\n${renderTable(['type', 'group', 'nodes', 'sampled', 'memory before', 'now'], rows)}`;
 }

@@ -12,11 +12,15 @@ import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { validatorsOfRollout } from '../signing/signing-command.ts';
+import { renderValidators } from '../signing/signing-grid.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 import { outcomeOf } from '../watch/rollout-outcome.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { addHistoryCommands } from './history-commands.ts';
 import { renderRollout, renderRolloutBatches, renderRolloutNodes, renderRollouts } from './rollout-text.ts';
+
+const VALIDATORS_SHOWN = 10;
 
 const STATUS_AFTER = `
 --watch runs until the rollout finishes or needs operator action. Ctrl-C stops watching; the rollout continues.
@@ -74,8 +78,12 @@ async function status(
   const api = await io.api();
   const id = await resolveRolloutId(api, given);
   if (flags.watch) return watchRollout(io, id, flags.timeout);
-  const rollout = await api.get<RolloutDetail>(PATHS.rollout(id));
+  const [validators, rollout] = await Promise.all([
+    io.format === 'table' ? validatorsOfRollout(api, id, VALIDATORS_SHOWN) : null,
+    api.get<RolloutDetail>(PATHS.rollout(id)),
+  ]);
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
+  if (validators) io.print(`\n${renderValidators(validators, rollout.fork?.phase === 'halted')}`);
   return outcomeOf(rollout)?.exitCode ?? EXIT.done;
 }
 
@@ -84,7 +92,7 @@ async function nodes(io: CommandIo, [given = '']: readonly string[]): Promise<vo
   const id = await resolveRolloutId(api, given);
   const rollout = await api.get<RolloutDetail>(PATHS.rollout(id));
   const items = await allPages<RolloutNodeView>(api, PATHS.rolloutNodes(id));
-  io.answer(items, (answer) => renderRolloutNodes(rollout, answer));
+  io.answer(items, (answer) => renderRolloutNodes(rollout, answer, io.context.now()));
 }
 
 async function batches(io: CommandIo, [given = '']: readonly string[]): Promise<void> {

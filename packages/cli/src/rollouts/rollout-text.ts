@@ -1,13 +1,14 @@
 import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
 import type { RolloutBatchesView, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import { missedText, watchedText } from '@hoodcloud/contracts/http/signing-text';
 import {
   batchCountsText,
   batchRangeName,
   forkCountdownText,
   forkReadinessText,
-  messagesOf,
   nodeBatchName,
+  nodeMessagesOf,
   progressOf,
   stagedText,
   versionsOf,
@@ -101,18 +102,30 @@ export function renderRollouts(rollouts: readonly RolloutView[], now: Date): str
   return renderTable(['id', 'chain', 'binary', 'target', 'strategy', 'status', 'done', 'failed', 'created'], rows);
 }
 
-export function renderRolloutNodes(rollout: RolloutView, nodes: readonly RolloutNodeView[]): string {
+export function renderRolloutNodes(rollout: RolloutView, nodes: readonly RolloutNodeView[], now: Date): string {
+  const hasMissed = nodes.some(({ missed }) => missed);
   const rows = nodes.map((node) => [
     node.node_name,
     nodeBatchName(rollout, node),
-    node.status,
+    [node.status, watchedText(node, now)].filter(Boolean).join(', '),
     node.upgrade_phase,
     node.attempt_count,
     node.height,
     node.downtime_ms === null ? null : `${node.downtime_ms} ms`,
-    messagesOf(node.why),
+    ...(hasMissed ? [missedText(node.missed)] : []),
+    nodeMessagesOf(node),
   ]);
-  const columns = ['node', 'batch', 'status', 'phase', 'attempt', 'height', 'downtime', 'reason'];
+  const columns = [
+    'node',
+    'batch',
+    'status',
+    'phase',
+    'attempt',
+    'height',
+    'downtime',
+    ...(hasMissed ? ['missed'] : []),
+    'reason',
+  ];
   if (!rollout.stage) return renderTable(columns, rows);
   const staged = rows.map((row, index) => [...row.slice(0, 3), stagedOf(nodes[index]), ...row.slice(3)]);
   return renderTable([...columns.slice(0, 3), 'staged', ...columns.slice(3)], staged);

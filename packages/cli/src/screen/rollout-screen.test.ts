@@ -54,6 +54,30 @@ const thousands = Array.from({ length: 10_000 }, (_, at) =>
 );
 
 describe('the full screen of a rollout', () => {
+  it('shows what an attempt missed, its watch, and the grids unless the connection is lost', () => {
+    const signing = {
+      status: 'signing',
+      summary: 'Signing.',
+      unit: 'block',
+      identity: null,
+      keys: 1,
+      turns: 'SMMS',
+      last_turn: 9,
+      missable_blocks: null,
+    } as const;
+    const items = [{ node_id: 'a', node_name: 'validator-1', chain_profile_id: 'demo', rollout_status: null, signing }];
+    const counts = { signing: 1, not_signing: 0, jailed: 0, slashed: 0, inactive: 0, unknown: 0, unreported: 0 };
+    const validators = { items, counts, next_cursor: null };
+    const nodes = [
+      { ...done, missed: { count: 2, unit: 'block', at_least: false } as const },
+      { ...done, node_id: 'c', watched_until: '2026-01-01T00:10:00Z' },
+    ];
+    expect(screen({ validators, nodes }).lastFrame()).toMatch(
+      /1 of 1 validator signing.*\.XX\.\].*missed: 2 blocks.*watched for 9 min/s,
+    );
+    expect(screen({ validators, trouble: 'timeout' }).lastFrame()).not.toContain('signing');
+  });
+
   it('shows the header, batches, threshold, reasons, nodes and recent events', () => {
     const events = [
       {

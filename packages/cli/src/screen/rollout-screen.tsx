@@ -1,19 +1,21 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import { batchName, nextStep } from '@hoodcloud/contracts/http/view-text';
 import { type ReactNode, useMemo, useSyncExternalStore } from 'react';
 import { renderEvent } from '../output/event-text.ts';
 import { batchPicture, PICTURE_LEGEND } from './batch-picture.ts';
 import { Screen, type ScreenParts } from './full-screen.tsx';
 import type { RowWindow } from './row-window.ts';
-import { columns, headOf, inOrder, line, nodeLine, progressLine, thresholdOf } from './screen-lines.ts';
+import { columns, headOf, inOrder, line, nodeLine, progressLine, signingLines, thresholdOf } from './screen-lines.ts';
 import type { ScreenStore } from './screen-store.ts';
 
 /** What the screen of a rollout shows. */
 export interface RolloutScreenState {
   readonly rollout: RolloutDetail | null;
   readonly nodes: readonly RolloutNodeView[];
+  readonly validators?: ValidatorPage | null;
   /** The newest last. */
   readonly events: readonly EventView[];
   /** The connection error; null while connected. */
@@ -64,6 +66,8 @@ function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[],
   const { rollout, nodes, events, trouble, now } = state;
   if (rollout === null) return { head: [line(trouble ?? 'Loading the rollout …')], count: 0, rows: () => [], foot: [] };
   const next = nextStep(rollout.why);
+  // Signatures from before a halt or a lost connection say nothing about now.
+  const isCurrent = trouble === null && rollout.fork?.phase !== 'halted';
   const head = [
     line(headOf(rollout, now), 'strong'),
     line(progressLine(rollout, nodes)),
@@ -74,6 +78,7 @@ function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[],
       .map(({ sentence, severity }) => line(sentence, severity === 'info' ? 'plain' : 'bad')),
     ...(next === null ? [] : [line(`What to do: ${next}`)]),
     ...(trouble === null ? [] : [line(`Connection lost: ${trouble}`, 'bad')]),
+    ...(state.validators && isCurrent ? signingLines(state.validators, width) : []),
     line(columns(['NODE', 'BATCH', 'STATUS', 'PHASE', 'REASON']), 'dim'),
   ];
   return {

@@ -1,9 +1,19 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { messagesOf, nodeBatchName, progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
+import {
+  missedText,
+  SIGNING_LABELS,
+  signingCountsText,
+  signingGrids,
+  watchedText,
+} from '@hoodcloud/contracts/http/signing-text';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
+import { nodeBatchName, nodeMessagesOf, progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { medianOf } from '@hoodcloud/domain/health/agreement';
+import { TURNS_KEPT } from '@hoodcloud/domain/signing/turns';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
+import { cellsText, legendText } from '../signing/signing-grid.ts';
 
 /** The style of a line. The text must convey the same without colours. */
 export type Tone = 'plain' | 'strong' | 'dim' | 'good' | 'busy' | 'bad';
@@ -50,8 +60,8 @@ export function bestHeight(nodes: readonly RolloutNodeView[]): number | null {
   return medianOf(nodes.map(({ height }) => height));
 }
 
-function toneOf({ status }: RolloutNodeView): Tone {
-  if (status === 'succeeded') return 'good';
+function toneOf({ status, regression }: RolloutNodeView): Tone {
+  if (status === 'succeeded') return regression ? 'bad' : 'good';
   if (isInFlight(status)) return 'busy';
   return status === 'failed' || status === 'rolled_back' ? 'bad' : 'dim';
 }
@@ -63,7 +73,25 @@ export function nodeLine(rollout: RolloutDetail, node: RolloutNodeView, now: Dat
   const time = moving ? ` ${renderDuration(now.getTime() - Date.parse(since))}` : '';
   const phase = node.upgrade_phase === null ? '-' : `${node.upgrade_phase}${time}`;
   const batch = nodeBatchName(rollout, node);
-  return line(columns([node.node_name, batch, node.status, phase, messagesOf(node.why)]), toneOf(node));
+  const missed = missedText(node.missed);
+  const notes = [missed && `missed: ${missed}`, watchedText(node, now), nodeMessagesOf(node)].filter(Boolean);
+  return line(columns([node.node_name, batch, node.status, phase, notes.join(' · ')]), toneOf(node));
+}
+
+/** How many validators sign, and the grids of the first few. */
+export function signingLines({ items, counts }: ValidatorPage, width: number): Line[] {
+  const [name, , status] = WIDTHS;
+  const rows = signingGrids(items, Math.min(TURNS_KEPT, Math.max(10, width - name - status - 4))).flatMap(
+    (grid) => grid.rows,
+  );
+  return [
+    line(`${signingCountsText(counts)}   ${legendText(rows.flatMap(({ cells }) => cells))}`),
+    ...rows.map(({ validator: { node_name, signing }, cells }) => {
+      const found = signing.status;
+      const tone = found === 'signing' ? 'good' : found === 'inactive' ? 'dim' : 'bad';
+      return line(`${fit(node_name, name)} ${fit(SIGNING_LABELS[found], status)} ${cellsText(cells)}`, tone);
+    }),
+  ];
 }
 
 const WIDTHS = [22, 8, 13, 22] as const;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { ROLLOUT_ID, reasonView, rolloutView } from '../testing/sample-views.ts';
-import { outcomeOf } from './rollout-outcome.ts';
+import { reasonView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
+import { afterCheckText, outcomeOf } from './rollout-outcome.ts';
 
 it('keeps watching while a paused rollout has upgrades in progress', () => {
   expect(outcomeOf(rolloutView({ status: 'paused', in_flight_nodes: 1 }))).toBeNull();
@@ -13,4 +13,13 @@ it('says why a rollout paused itself and which command is next', () => {
     sentence: 'Paused. A canary failed: validator-3.',
     next: `hoodctl rollout resume ${ROLLOUT_ID}   (or cancel, rollback)`,
   });
+});
+
+it('a completed rollout says how long its nodes stay watched, and which failed after the check', () => {
+  const nodes = [rolloutNodeView({ watched_until: '2026-01-01T00:10:00Z' })];
+  expect(afterCheckText(nodes, new Date('2026-01-01T00:00:02Z'))).toContain('watched for 10 min more');
+  const later = new Date('2026-01-01T00:11:00Z');
+  expect(afterCheckText(nodes, later)).toBe('');
+  const failed = rolloutNodeView({ node_name: 'val-2', regression: reasonView('probe_failed', { cause: 'refused' }) });
+  expect(afterCheckText([failed], later)).toBe(' val-2 failed after the health check.');
 });

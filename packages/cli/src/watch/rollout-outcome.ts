@@ -1,5 +1,7 @@
+import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 
 /** A state in which the rollout makes no progress on its own, and the operator's next step. */
@@ -39,4 +41,16 @@ export function outcomeOf(rollout: RolloutView & { readonly in_flight_nodes?: nu
       return { exitCode: EXIT.needsPerson, sentence: approval.sentence, next: order('approve') };
     }
   }
+}
+
+/** What follows "Completed.": nodes that failed after their check, and how long the others stay watched. */
+export function afterCheckText(nodes: readonly RolloutNodeView[], now: Date): string {
+  const [first, ...more] = nodes.filter(({ regression }) => regression);
+  const failed = first
+    ? ` ${first.node_name}${more.length > 0 ? ` and ${more.length} more` : ''} failed after the health check.`
+    : '';
+  const until = nodes.reduce((last, node) => Math.max(last, Date.parse(node.watched_until ?? '') || 0), 0);
+  const minutes = Math.ceil((until - now.getTime()) / 60_000);
+  if (minutes <= 0) return failed;
+  return `${failed} The nodes are watched for ${renderDuration(minutes * 60_000)} more; a failure opens an incident.`;
 }

@@ -2,13 +2,16 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
+import { validatorsOfRollout } from '../signing/signing-command.ts';
 
 export interface SeenRollout {
   readonly rollout: RolloutDetail;
   readonly nodes: readonly RolloutNodeView[];
+  readonly validators?: ValidatorPage | null;
 }
 
 /** Up to this size each poll reads all nodes; above it, only those in progress, visible or named by an event. */
@@ -17,6 +20,8 @@ const SMALL = 500;
 const WHOLE_EVERY_MS = 60_000;
 /** The API's limit on ids per request. */
 const MOST_IDS = 100;
+/** Signatures arrive with heartbeats, which are rarer than polls. */
+const VALIDATORS_EVERY_MS = 3000;
 
 /** Polls a rollout. A poll costs about the same for fifty nodes as for ten thousand. */
 export class RolloutReader {
@@ -25,6 +30,9 @@ export class RolloutReader {
   #nodes: readonly RolloutNodeView[] = [];
   #wholeAt = Number.NEGATIVE_INFINITY;
   #inSight: readonly string[] = [];
+  #validators: ValidatorPage | null = null;
+  #validatorsShown = 0;
+  #validatorsAt = Number.NEGATIVE_INFINITY;
   readonly #stale = new Set<string>();
 
   constructor(api: ApiClient, id: string) {
@@ -42,13 +50,22 @@ export class RolloutReader {
     this.#inSight = nodeIds;
   }
 
+  /** Makes polls read this many of the chain's validators too. */
+  showValidators(count: number): void {
+    this.#validatorsShown = count;
+  }
+
   /** @throws CliError if the server returns an error or is unreachable */
   async look(): Promise<SeenRollout> {
     const rollout = await this.#api.get<RolloutDetail>(PATHS.rollout(this.#id));
     const due = performance.now() - this.#wholeAt > WHOLE_EVERY_MS;
     if (due || rollout.total_nodes <= SMALL || this.#nodes.length === 0) await this.#readWhole();
     else await this.#readSome();
-    return { rollout, nodes: this.#nodes };
+    if (this.#validatorsShown > 0 && performance.now() - this.#validatorsAt > VALIDATORS_EVERY_MS) {
+      this.#validators = await validatorsOfRollout(this.#api, this.#id, this.#validatorsShown);
+      this.#validatorsAt = performance.now();
+    }
+    return { rollout, nodes: this.#nodes, validators: this.#validators };
   }
 
   async #readWhole(): Promise<void> {

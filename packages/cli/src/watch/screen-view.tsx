@@ -10,6 +10,8 @@ import { endLines, logLines, type RolloutWatchView, type WatchEnd } from './roll
 
 /** More than a screen can show. The server has the full history. */
 const EVENTS_KEPT = 50;
+/** Of the terminal's rows. */
+const VALIDATORS_SHARE = 1 / 8;
 
 /** The full-screen view of a rollout. When it ends, it restores the terminal and prints the outcome. */
 export class ScreenView implements RolloutWatchView {
@@ -21,6 +23,7 @@ export class ScreenView implements RolloutWatchView {
   /** @param leave called when the user quits */
   constructor(io: CommandIo, terminal: Terminal, reader: RolloutReader, leave: () => void) {
     this.#io = io;
+    reader.showValidators(Math.max(1, Math.floor((terminal.stdout.rows || 0) * VALIDATORS_SHARE)));
     this.#store = new ScreenStore<RolloutScreenState>({
       rollout: null,
       nodes: [],
@@ -39,8 +42,8 @@ export class ScreenView implements RolloutWatchView {
     );
   }
 
-  look({ rollout, nodes }: SeenRollout): void {
-    this.#store.set({ rollout, nodes, trouble: null, now: this.#io.context.now() });
+  look({ rollout, nodes, validators = null }: SeenRollout): void {
+    this.#store.set({ rollout, nodes, validators, trouble: null, now: this.#io.context.now() });
   }
 
   event(event: EventView): void {

@@ -9,7 +9,7 @@ import type { CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { followEvents } from './follow-events.ts';
-import { outcomeOf } from './rollout-outcome.ts';
+import { afterCheckText, outcomeOf } from './rollout-outcome.ts';
 import { RolloutReader, type SeenRollout } from './rollout-reader.ts';
 import { LinesView, ObjectsView, type RolloutWatchView, type WatchEnd } from './rollout-views.ts';
 
@@ -99,7 +99,9 @@ class RolloutWatch {
     if (!seen) return null;
     view.look(seen);
     await this.#showLogs(view, seen.nodes);
-    return outcomeOf(seen.rollout);
+    const outcome = outcomeOf(seen.rollout);
+    if (outcome === null || seen.rollout.status !== 'completed') return outcome;
+    return { ...outcome, sentence: outcome.sentence + afterCheckText(seen.nodes, this.#io.context.now()) };
   }
 
   /** Null while the server is unreachable: a rollout survives a control plane restart, so the watch must too. */

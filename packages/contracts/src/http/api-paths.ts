@@ -35,6 +35,9 @@ export const PATHS = {
   nodes: '/api/v1/nodes',
   fleetSummary: '/api/v1/nodes/summary',
   nodeUpgrades: (id: string) => `/api/v1/nodes/${id}/upgrades`,
+  nodeMetrics: (id: string) => `/api/v1/nodes/${id}/metrics`,
+  nodeLogs: (id: string) => `/api/v1/nodes/${id}/logs`,
+  validators: '/api/v1/validators',
   node: (id: string) => `/api/v1/nodes/${id}`,
   nodeJoinToken: (id: string) => `/api/v1/nodes/${id}/join-token`,
   nodeControl: (id: string, control: 'hold' | 'pin' | 'release' | 'approve' | 'remove') =>

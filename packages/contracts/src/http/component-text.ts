@@ -1,6 +1,11 @@
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
 import { DRIFT_TEXTS } from '@hoodcloud/domain/health/version-drift';
 import { bytesText } from '@hoodcloud/domain/release/bytes-text';
-import type { NodeComponentView, NodeView } from './nodes.ts';
+import type { NodeComponentView, NodeDetail, NodeView } from './nodes.ts';
+
+/** How the `health_error` of a component without a probe begins. */
+const UNCHECKED = 'it cannot be checked: ';
+const NOT_CHECKED = 'not checked';
 
 export function processText({ active, crashed, main_pid }: NodeComponentView): string {
   if (!active) return crashed ? 'crashed' : 'stopped';
@@ -23,9 +28,25 @@ export function componentProblems({ components }: Pick<NodeView, 'components'>):
       others.length > 0 && { label: 'runs twice', text: `${name} has a second instance: ${others.join(', ')}.` },
       part.crash_looping && { label: 'crash loop', text: `${name} keeps crashing and restarting.` },
       part.drift && { label: 'drifted', text: `${name} ${DRIFT_TEXTS[part.drift]}.` },
-      part.active && part.health_error && { label: 'probe failed', text: `Probe of ${name}: ${part.health_error}.` },
+      part.active && part.health_error && probeProblem(name, part.health_error),
     ].flatMap((problem) => problem || []),
   );
+}
+
+/** Having no probe is not a failure of one. Its label names the component, because the node's state leaves it out. */
+function probeProblem(name: string, error: string): { label: string; text: string } {
+  if (error !== NO_PROBE && !error.startsWith(UNCHECKED))
+    return { label: 'probe failed', text: `Probe of ${name}: ${error}.` };
+  return { label: `${name} ${NOT_CHECKED}`, text: `${name} cannot be checked: ${error.replace(UNCHECKED, '')}.` };
+}
+
+/** `ok, synced`, followed by what that does not cover. */
+export function nodeHealthText(node: NodeView): string {
+  const unchecked = componentProblems(node)
+    .map(({ label }) => label)
+    .filter((label) => label.endsWith(NOT_CHECKED));
+  const notes = !node.online && node.last_heartbeat_at ? ['when last seen', ...unchecked] : unchecked;
+  return `${node.application_health}, ${node.sync_status}${notes.length > 0 ? ` (${notes.join(', ')})` : ''}`;
 }
 
 /** The node's state with the labels of its problems, such as `healthy (drifted)`. */
@@ -37,4 +58,27 @@ export function stateText(
   const labels = [...new Set(componentProblems(node).map(({ label }) => label))];
   if (node.observe_only) labels.push('read-only');
   return labels.length === 0 ? node.display_state : `${node.display_state} (${labels.join(', ')})`;
+}
+
+/** `3 blocks`; null if the lag is unknown. */
+export function lagText({ lag_blocks: lag }: Pick<NodeView, 'lag_blocks'>): string | null {
+  return lag == null ? null : `${lag.toLocaleString('en')} ${lag === 1 ? 'block' : 'blocks'}`;
+}
+
+/** Why a node's lag is unknown. */
+export function noLagText({ online, height }: Pick<NodeView, 'online' | 'height'>): string {
+  if (!online) return 'the agent is offline';
+  return height === null ? 'no height is reported' : 'nothing to compare with';
+}
+
+/** One reading of a node, such as `40`, or `geth 50, lighthouse 98`; null if no component reports it. */
+export function readingText(
+  { readings = [] }: Pick<NodeDetail, 'readings'>,
+  field: 'peers' | 'memory_bytes',
+): string | null {
+  const texts = readings.flatMap(({ binary_name, [field]: value }) => {
+    if (value === null) return [];
+    return `${readings.length > 1 ? `${binary_name} ` : ''}${field === 'peers' ? value : bytesText(value)}`;
+  });
+  return texts.join(', ') || null;
 }

@@ -10,6 +10,7 @@ export const DASHBOARD_PATHS = {
   plans: '/plans',
   newPlan: '/plans/new',
   plan: '/plans/:id',
+  signing: '/signing',
   fleet: '/nodes',
   node: '/nodes/:id',
   groups: '/groups',

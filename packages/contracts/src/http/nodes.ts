@@ -134,6 +134,19 @@ export const nodeSchema = z
       .describe("The node's health according to the chain's `healthy_expression`."),
     sync_status: z.enum(SYNC_STATUSES).describe('Whether the node is keeping up with its chain.'),
     height: z.number().int().nullable().describe('The block height that the node last reported; null if unknown.'),
+    height_grew_at: timestampSchema
+      .nullable()
+      .optional()
+      .describe('When a heartbeat last showed a new block; null if none has.'),
+    lag_blocks: z
+      .number()
+      .int()
+      .nullable()
+      .optional()
+      .describe(
+        'How many blocks it was behind its chain or its reference endpoint at its last heartbeat. Null if it is ' +
+          'offline, reports no height, or there is nothing to compare it with.',
+      ),
     signing: signingSchema.nullable().optional().describe('Whether it signs; null for a node that is no validator.'),
     online: z.boolean().describe("Whether the node's agent has sent a heartbeat recently."),
     last_heartbeat_at: timestampSchema
@@ -168,6 +181,19 @@ export type NodeView = z.infer<typeof nodeSchema>;
 /** A node with the reasons for its current state. */
 export const nodeDetailSchema = nodeSchema
   .extend({
+    readings: z
+      .array(
+        z.object({
+          binary_name: z.string().describe('The component, by its name in the chain profile.'),
+          peers: z.number().nullable().describe('The number of its peers; null if none was reported.'),
+          memory_bytes: z
+            .number()
+            .nullable()
+            .describe('The resident memory of its processes; null if none was reported.'),
+        }),
+      )
+      .optional()
+      .describe('What the last heartbeat shows of each component. Empty while the node is offline.'),
     why: z.array(reasonSchema).describe('The reasons for its current state, most important first. Never empty.'),
   })
   .meta({ id: 'NodeDetail' });

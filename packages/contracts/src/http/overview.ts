@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { reasonSchema, severitySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { chainSchema } from './chains.ts';
 import { upcomingUpgradeSchema } from './upcoming.ts';
+import { signingCountsSchema } from './validators.ts';
 
 const count = z.number().int();
 const chainId = z.string().describe('The ID of the chain, as in its `profile.yaml`.');
@@ -64,6 +65,7 @@ const chainSummarySchema = chainSchema.pick({ best_height: true, height_grew_at:
   chain_profile_id: chainId,
   nodes: count.describe('The number of nodes on the chain, without those that await approval.'),
   health: healthCountsSchema.describe('Those nodes by health. Each is counted once.'),
+  validators: signingCountsSchema.optional().describe("The chain's validators by whether they sign."),
   components: z
     .array(
       z.object({
@@ -92,6 +94,7 @@ export const overviewSchema = z
     running: z.array(runningSchema).describe('The rollouts that are running or paused, oldest first.'),
     nodes: count.describe('The number of nodes, without those that await approval.'),
     health: healthCountsSchema.describe('Those nodes by health. Each is counted once.'),
+    validators: signingCountsSchema.optional().describe('All validators by whether they sign.'),
     chains: z
       .array(chainSummarySchema)
       .describe('Every chain that has nodes. Halted chains come first, then by the share of nodes with a problem.'),

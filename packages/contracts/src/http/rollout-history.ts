@@ -79,6 +79,23 @@ export const rolloutMetricsSchema = z
         }),
       )
       .describe('One entry for each group that has nodes.'),
+    memory: z
+      .array(
+        z.object({
+          node_type: z.string().describe('The type of the nodes, since types differ in how much memory they need.'),
+          group: z
+            .enum(['upgraded', 'unchanged'])
+            .describe(
+              'Nodes that still run what this rollout installed, or that no rollout has changed since it began.',
+            ),
+          nodes: z.number().int().describe('The number of online nodes in the group.'),
+          sampled_nodes: z.number().int().describe('How many of them were read: at most 12.'),
+          before_bytes: z.number().nullable().describe('The median before the first attempt; null without heartbeats.'),
+          now_bytes: z.number().describe('The median now.'),
+        }),
+      )
+      .optional()
+      .describe("The component's resident memory, for each group that reports it. No decision depends on it."),
   })
   .meta({ id: 'RolloutMetrics' });
 export type RolloutMetrics = z.infer<typeof rolloutMetricsSchema>;

@@ -90,6 +90,11 @@ export function messagesOf(reasons: readonly ReasonView[]): string {
   return reasons.map(({ sentence }) => sentence).join(' ');
 }
 
+/** Why a rollout's node has its status, or what went wrong after it succeeded. */
+export function nodeMessagesOf({ why, regression }: RolloutNodeView): string {
+  return regression?.sentence ?? messagesOf(why);
+}
+
 /** What an operator can do about these reasons; null if no action is needed. */
 export function nextStep(reasons: readonly ReasonView[]): string | null {
   const steps = reasons.flatMap(({ code }) => nextStepOf(code) ?? []);

@@ -351,6 +351,17 @@ create table leader_leases (
   constraint leader_leases_pkey PRIMARY KEY (name)
 );
 
+create table log_queries (
+  id uuid not null,
+  node_id uuid not null,
+  binary_name text not null,
+  lines integer not null,
+  sent boolean default false not null,
+  asked_at timestamp with time zone default clock_timestamp() not null,
+  report bytea,
+  constraint log_queries_pkey PRIMARY KEY (id)
+);
+
 create table node_components (
   node_id uuid not null,
   binary_name character varying(100) not null,
@@ -419,6 +430,7 @@ create table node_heartbeats (
   received_at timestamp with time zone default clock_timestamp() not null,
   components jsonb not null,
   judged jsonb default '{}'::jsonb not null,
+  lag bigint,
   constraint node_heartbeats_pkey PRIMARY KEY (id),
   constraint node_heartbeats_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE
 );

@@ -97,8 +97,11 @@ export class ConnectSession {
         checkPreflightId(message.value.preflightId);
         return this.#parts.preflights.answer(this.#node.nodeId, message.value);
       case 'governanceReport':
-        checkQueryId(message.value.queryId);
+        checkQueryId('governance_report', message.value.queryId);
         return this.#parts.governance.answer(this.#node.nodeId, message.value);
+      case 'logReport':
+        checkQueryId('log_report', message.value.queryId);
+        return this.#parts.logs.answer(this.#node.nodeId, message.value);
       case 'hello':
         throw new BadMessageError('hello was sent twice on one stream');
       case undefined:

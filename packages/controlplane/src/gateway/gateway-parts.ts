@@ -1,3 +1,4 @@
+import type { GovernanceQuery, GovernanceReport, LogQuery, LogReport } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Database } from '../db/database.ts';
 import type { Logger } from '../feature/feature.ts';
 import type { ChainEvaluators } from '../health/chain-evaluators.ts';
@@ -5,9 +6,9 @@ import type { FileService } from './downloads/file-service.ts';
 import type { CommandAnswers } from './messages/command-answers.ts';
 import type { CommandDelivery } from './messages/command-delivery.ts';
 import type { ProgressBuffer } from './messages/command-progress.ts';
-import type { GovernanceRelay } from './messages/governance-relay.ts';
 import type { ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
 import type { PreflightRelay } from './messages/preflight-relay.ts';
+import type { QueryRelay } from './messages/query-relay.ts';
 import type { FleetSize } from './sessions/fleet-size.ts';
 import type { SessionBatches } from './sessions/session-batches.ts';
 import type { StreamRegistry } from './sessions/stream-registry.ts';
@@ -22,7 +23,8 @@ export interface GatewayParts {
   readonly streams: StreamRegistry;
   readonly delivery: CommandDelivery;
   readonly preflights: PreflightRelay;
-  readonly governance: GovernanceRelay;
+  readonly governance: QueryRelay<GovernanceQuery, GovernanceReport>;
+  readonly logs: QueryRelay<LogQuery, LogReport>;
   readonly heartbeats: HeartbeatBuffer;
   readonly progress: ProgressBuffer;
   readonly answers: CommandAnswers;

@@ -1,6 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { GOVERNANCE_QUERY_CHANNEL } from '../commands/governance-queries.ts';
+import {
+  GOVERNANCE_QUERY_CHANNEL,
+  storeGovernanceReport,
+  takeGovernanceQueries,
+} from '../commands/governance-queries.ts';
+import { LOG_QUERY_CHANNEL, storeLogReport, takeLogQueries } from '../commands/log-queries.ts';
 import { PREFLIGHT_CHANNEL } from '../commands/preflight-store.ts';
 import type { Database } from '../db/database.ts';
 import type { Notifications } from '../db/notifications.ts';
@@ -18,9 +23,9 @@ import { GatewayServer } from './gateway-server.ts';
 import { commandAnswers } from './messages/command-answers.ts';
 import { CommandDelivery } from './messages/command-delivery.ts';
 import { ProgressBuffer } from './messages/command-progress.ts';
-import { GovernanceRelay } from './messages/governance-relay.ts';
 import { type ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
 import { PreflightRelay } from './messages/preflight-relay.ts';
+import { QueryRelay } from './messages/query-relay.ts';
 import { sendSyncVerdicts } from './messages/sync-verdicts.ts';
 import type { GatewayTls } from './server-certificates.ts';
 import { enrollmentQueue } from './sessions/agent-enrollment.ts';
@@ -109,6 +114,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     }),
     options.notifications.listen(PREFLIGHT_CHANNEL, () => parts.preflights.wake()),
     options.notifications.listen(GOVERNANCE_QUERY_CHANNEL, () => parts.governance.wake()),
+    options.notifications.listen(LOG_QUERY_CHANNEL, () => parts.logs.wake()),
     options.notifications.listen(SESSION_CHANNEL, (payload) => endStreams(parts, payload)),
   ]);
   const timers = [
@@ -169,7 +175,7 @@ function assemble(options: GatewayOptions): GatewayParts {
     files: new FileService({ db, log, authenticate: sessions.authenticate, openPayload, origins }),
     delivery,
     preflights: new PreflightRelay({ db, log, streams, openPayload }),
-    governance: new GovernanceRelay({ db, log, streams }),
+    ...queryRelays({ db, log, streams }),
     heartbeats: new HeartbeatBuffer({
       db,
       log,
@@ -215,5 +221,24 @@ function repeat(everyMs: number, work: () => Promise<void>, log: Logger): () => 
   return () => {
     clearInterval(timer);
     return running;
+  };
+}
+
+function queryRelays(shared: Pick<GatewayParts, 'db' | 'log' | 'streams'>): Pick<GatewayParts, 'governance' | 'logs'> {
+  return {
+    governance: new QueryRelay({
+      ...shared,
+      subject: 'governance',
+      take: takeGovernanceQueries,
+      send: (stream, query) => stream.governanceQuery(query),
+      store: storeGovernanceReport,
+    }),
+    logs: new QueryRelay({
+      ...shared,
+      subject: 'log',
+      take: takeLogQueries,
+      send: (stream, query) => stream.logQuery(query),
+      store: storeLogReport,
+    }),
   };
 }

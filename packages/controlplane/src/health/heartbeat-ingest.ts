@@ -4,6 +4,7 @@ import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import { blockIntervalAfter } from '@hoodcloud/domain/health/block-rate';
 import { advanceChainHeight, isStalled, type NodeHeight, standsStill } from '@hoodcloud/domain/health/chain-height';
 import { agreedHeight } from '@hoodcloud/domain/health/height-witnesses';
+import { lagOf } from '@hoodcloud/domain/health/lag';
 import { isStalledBehindReference } from '@hoodcloud/domain/health/reference-height';
 import { isSigningFault } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
@@ -71,7 +72,7 @@ export async function storeHeartbeats(
   });
 }
 
-type EvaluatedHeartbeat = ReceivedHeartbeat & { readonly evaluation: Evaluation };
+type EvaluatedHeartbeat = ReceivedHeartbeat & { readonly evaluation: Evaluation; readonly lag: number | null };
 
 type Chains = ReadonlyMap<string, KnownChain | null>;
 
@@ -159,7 +160,7 @@ function judgeOne(
   // Only a reference that still answers can show that the whole chain has halted at the node's height.
   const isAtHead = (node.reference?.height ?? -2) >= (own.height ?? 0) - 1 && seen.error === undefined;
   node.applyEvaluation(asShown(judged, isStuck && !isAtHead), heartbeat.clockSkewMs);
-  return { ...heartbeat, evaluation: judged };
+  return { ...heartbeat, evaluation: judged, lag: lagOf(node.evaluation ?? judged, bestHeight) };
 }
 
 /** The fleet also shows lost signing and a halt. Health checks have their own rules for both, and read the heartbeat. */
@@ -198,7 +199,7 @@ export function maxBlockIntervalMs(chain: KnownChain | null): number | null {
 }
 
 async function insertHeartbeats(tx: Db, judged: readonly EvaluatedHeartbeat[]): Promise<void> {
-  const rows = judged.map(({ nodeId, sessionId, components, evaluation }) => ({
+  const rows = judged.map(({ nodeId, sessionId, components, evaluation, lag }) => ({
     node_id: nodeId,
     session_id: sessionId,
     // Only the latest fork schedule matters, and the component's row has that. Signing is in `judged`.
@@ -206,10 +207,11 @@ async function insertHeartbeats(tx: Db, judged: readonly EvaluatedHeartbeat[]): 
       toJson(ComponentReportSchema, component, { useProtoFieldName: true, alwaysEmitImplicit: true }),
     ),
     judged: evaluation,
+    lag,
   }));
   await sql`
-    insert into node_heartbeats (node_id, session_id, components, judged)
-    select h.node_id, h.session_id, h.components, h.judged
+    insert into node_heartbeats (node_id, session_id, components, judged, lag)
+    select h.node_id, h.session_id, h.components, h.judged, h.lag
       from jsonb_to_recordset(${storableJson(rows)}::jsonb)
-           as h(node_id uuid, session_id uuid, components jsonb, judged jsonb)`.execute(tx);
+           as h(node_id uuid, session_id uuid, components jsonb, judged jsonb, lag bigint)`.execute(tx);
 }

@@ -14,6 +14,7 @@ import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 import { isOnline, OFFLINE_AFTER_MS } from './liveness.ts';
 import { holdViews } from './node-holds.ts';
+import { lagsOf } from './node-metrics.ts';
 import { signingView } from './signing-view.ts';
 
 /** One page of nodes in the order of their names. */
@@ -36,12 +37,19 @@ export async function listNodes(db: Db, filter: NodeListQuery): Promise<Page<Nod
   if (filter.online) select = select.where(onlineAt(now), '=', filter.online === 'true');
   const rows = await select.execute();
   const ids = rows.map(({ id }) => id);
-  const components = await componentsOf(db, ids);
-  const holds = await holdViews(db, ids, now);
+  const [components, holds, lags] = await Promise.all([
+    componentsOf(db, ids),
+    holdViews(db, ids, now),
+    lagsOf(db, ids, now),
+  ]);
   return toPage(
     rows,
     filter.limit,
-    (row) => ({ ...nodeView(row, components.get(row.id) ?? [], now), holds: holds.get(row.id) ?? [] }),
+    (row) => ({
+      ...nodeView(row, components.get(row.id) ?? [], now),
+      holds: holds.get(row.id) ?? [],
+      lag_blocks: lags.get(row.id) ?? null,
+    }),
     (row) => [row.name],
   );
 }
@@ -61,7 +69,8 @@ export async function findNode(db: Db, id: string): Promise<NodeView | null> {
   if (!row) return null;
   const now = new Date();
   const view = nodeView(row, (await componentsOf(db, [id])).get(id) ?? [], now);
-  return { ...view, holds: (await holdViews(db, [id], now)).get(id) ?? [] };
+  const lag_blocks = (await lagsOf(db, [id], now)).get(id) ?? null;
+  return { ...view, lag_blocks, holds: (await holdViews(db, [id], now)).get(id) ?? [] };
 }
 
 type ComponentRow = Selectable<NodeComponentsTable> &
@@ -110,6 +119,7 @@ function nodeView(
     application_health: row.application_health,
     sync_status: row.sync_status,
     height: row.height,
+    height_grew_at: timestampOrNull(row.height_grew_at),
     signing: signingView(row, now),
     online: isOnline(row.last_heartbeat_at, now),
     last_heartbeat_at: timestampOrNull(row.last_heartbeat_at),

@@ -6,6 +6,7 @@ import { type Identity, identityOf } from '../http/actor.ts';
 import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
+import { signingCounts, tallySigning } from '../nodes/validator-list.ts';
 import { withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
 import { haltedChains, mostUrgent, openIncidents, pendingNodes, waitingRollouts } from './attention.ts';
@@ -37,13 +38,14 @@ export function overviewRoutes(db: Database, files: ChainFiles): (api: FastifyIn
 }
 
 async function overview(db: Database, files: ChainFiles, caller: Identity): Promise<Overview> {
-  const [chains, upcoming, running, approvals, incidents, pending] = await Promise.all([
+  const [chains, upcoming, running, approvals, incidents, pending, tallies] = await Promise.all([
     chainSummaries(db, files),
     readUpcoming(db),
     runningRollouts(db),
     listApprovals(db, caller),
     openIncidents(db),
     pendingNodes(db),
+    tallySigning(db, {}, new Date()),
   ]);
   return {
     ...mostUrgent([haltedChains(chains), waitingRollouts(approvals), incidents, pending]),
@@ -52,6 +54,10 @@ async function overview(db: Database, files: ChainFiles, caller: Identity): Prom
     running,
     nodes: chains.reduce((sum, { nodes }) => sum + nodes, 0),
     health: totalHealth(chains),
-    chains,
+    validators: signingCounts(tallies),
+    chains: chains.map((one) => ({
+      ...one,
+      validators: signingCounts(tallies.filter(({ chain }) => chain === one.chain_profile_id)),
+    })),
   };
 }

@@ -5,9 +5,12 @@ import type { Query } from '../api/api-client.ts';
 import { useSession } from '../session/session.tsx';
 import { useEvents } from './live.tsx';
 import { Pace } from './pace.ts';
+import { isRefetched, itemsOf } from './queries.ts';
 
 /** Rows in progress are polled at this interval, because progress within a step emits no event. */
 const MOVING_MS = 500;
+/** Heartbeats emit no event either, and a long list is never refetched as a whole. */
+const READINGS_MS = 15_000;
 const ROWS = { gatherMs: 100, restMs: 150, restTimes: 2 };
 /** The API's limit on ids per request. A screen shows fewer rows. */
 const MOST_IDS = 100;
@@ -72,8 +75,15 @@ export function useFreshRows<Item>(list: FreshList<Item>): (inSight: readonly It
       for (const item of sight.current) if (isMoving(item)) dirty.current.add(idOf(item));
       if (dirty.current.size > 0) paced.ask();
     }, MOVING_MS);
+    const readings = setInterval(() => {
+      const { queryKey, idOf } = latest.current;
+      const list = client.getQueryData<Pages<Item>>(queryKey);
+      if (isRefetched(list)) return;
+      for (const item of itemsOf(list)) dirty.current.add(idOf(item));
+    }, READINGS_MS);
     return () => {
       clearInterval(moving);
+      clearInterval(readings);
       paced.stop();
     };
   }, [api, client]);

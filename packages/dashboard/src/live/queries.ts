@@ -4,6 +4,7 @@ import type { ApprovalView } from '@hoodcloud/contracts/http/approvals';
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
+import type { NodeLogs, NodeMetrics } from '@hoodcloud/contracts/http/node-monitoring';
 import type {
   FleetSummary,
   NodeDetail,
@@ -25,8 +26,16 @@ import type {
   RolloutNodeView,
 } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import { reportsSigning } from '@hoodcloud/contracts/http/signing-text';
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
-import { type InfiniteData, useInfiniteQuery, useQuery } from '@tanstack/react-query';
+import type { ValidatorListQuery, ValidatorPage } from '@hoodcloud/contracts/http/validators';
+import {
+  type InfiniteData,
+  keepPreviousData,
+  type UseQueryResult,
+  useInfiniteQuery,
+  useQuery,
+} from '@tanstack/react-query';
 import type { Query } from '../api/api-client.ts';
 import { useSession } from '../session/session.tsx';
 import { TIMELINE_LENGTH } from './timelines.ts';
@@ -40,6 +49,8 @@ export type RolloutNodeFilter = Partial<Omit<RolloutNodeListQuery, 'limit' | 'cu
 const PAGE = 200;
 /** Data is also refetched periodically, because nothing invalidates it while the event stream is down. */
 export const ASK_AGAIN_MS = 30_000;
+/** Heartbeats cause no events, so what they report is polled. */
+const READINGS_MS = 3_000;
 /** Longer lists are not refetched periodically, since that takes one request per page. */
 const MOST_PAGES_ASKED_AGAIN = 2;
 
@@ -65,9 +76,13 @@ export const TOPICS = {
   group: 'group',
 } as const;
 
-function useOne<Answer>(key: readonly string[], path: string, query: Query = {}) {
+function useOne<Answer>(key: readonly string[], path: string, query: Query = {}, refetchInterval = ASK_AGAIN_MS) {
   const { api } = useSession();
-  return useQuery({ queryKey: [...key, query], queryFn: ({ signal }) => api.get<Answer>(path, query, signal) });
+  return useQuery({
+    queryKey: [...key, query],
+    queryFn: ({ signal }) => api.get<Answer>(path, query, signal),
+    refetchInterval,
+  });
 }
 
 /** A list that loads page by page as it is scrolled. The server applies the filters. */
@@ -78,8 +93,13 @@ function usePages<Item>(key: readonly string[], path: string, query: Query) {
     queryFn: ({ pageParam, signal }) => api.get<Page<Item>>(path, { ...query, limit: PAGE, cursor: pageParam }, signal),
     initialPageParam: null as string | null,
     getNextPageParam: ({ next_cursor }) => next_cursor,
-    refetchInterval: ({ state }) => (state.data?.pages.length ?? 0) <= MOST_PAGES_ASKED_AGAIN && ASK_AGAIN_MS,
+    refetchInterval: ({ state }) => isRefetched(state.data) && ASK_AGAIN_MS,
   });
+}
+
+/** Whether a list is short enough to be refetched periodically. */
+export function isRefetched(list: InfiniteData<unknown> | undefined): boolean {
+  return (list?.pages.length ?? 0) <= MOST_PAGES_ASKED_AGAIN;
 }
 
 export type ListResult<Item> = ReturnType<typeof usePages<Item>>;
@@ -93,7 +113,7 @@ export const useRollouts = (query: { status?: string | null; chain_profile_id?: 
   usePages<RolloutView>([TOPICS.rollouts], PATHS.rollouts, query);
 export const useRollout = (id: string) => useOne<RolloutDetail>([TOPICS.rollout, id], PATHS.rollout(id));
 export const useNodes = (query: NodeFilter) => usePages<NodeView>([TOPICS.nodes], PATHS.nodes, query);
-export const useNode = (id: string) => useOne<NodeDetail>([TOPICS.node, id], PATHS.node(id));
+export const useNode = (id: string) => useOne<NodeDetail>([TOPICS.node, id], PATHS.node(id), {}, READINGS_MS);
 export const useFleetSummary = (chain: string) =>
   useOne<FleetSummary>([TOPICS.nodes, 'summary'], PATHS.fleetSummary, { chain_profile_id: chain });
 export const useNodeUpgrades = (id: string) =>
@@ -140,6 +160,23 @@ export const useUpcomingUpgrade = (id: string) =>
   useOne<UpcomingUpgradeView>([TOPICS.upcoming, id], PATHS.upcomingUpgrade(id));
 export const useUpgradeSources = () =>
   useOne<{ items: UpgradeSourceView[] }>([TOPICS.upcoming, 'sources'], PATHS.upgradeSources);
+
+/** Signatures, metrics and logs are not refetched on events, of which a large rollout has many that change nothing here. */
+export function useValidators(query: Omit<ValidatorListQuery, 'cursor'>): UseQueryResult<ValidatorPage> {
+  const { api } = useSession();
+  return useQuery({
+    queryKey: ['validators', query],
+    queryFn: ({ signal }) => api.get<ValidatorPage>(PATHS.validators, query, signal),
+    refetchInterval: ({ state }) => (reportsSigning(state.data?.counts) ? READINGS_MS : 3 * READINGS_MS),
+    placeholderData: keepPreviousData,
+  });
+}
+export const useRolloutValidators = (id: string): UseQueryResult<ValidatorPage> =>
+  useValidators({ rollout_id: id, limit: 8 });
+export const useNodeMetrics = (id: string, minutes: string): UseQueryResult<NodeMetrics> =>
+  useOne<NodeMetrics>(['node-metrics', id], PATHS.nodeMetrics(id), { minutes });
+export const useNodeLogs = (id: string): UseQueryResult<NodeLogs> =>
+  useOne<NodeLogs>(['node-logs', id], PATHS.nodeLogs(id));
 
 /** Also polled, because heights and heartbeats change without an event. */
 export function useOverview() {

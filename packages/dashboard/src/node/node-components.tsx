@@ -13,13 +13,14 @@ const CONFIG_STATES = {
 } as const satisfies Record<Component['configs'][number]['state'], readonly [string, string]>;
 
 /** The node's components: running and installed checksums, and config drift. */
-export function NodeComponents({ node: { components } }: { readonly node: NodeView }) {
+export function NodeComponents({ node: { components, online } }: { readonly node: NodeView }) {
   if (components.length === 0) return <Text c="dimmed">The agent has not reported any components yet.</Text>;
   return components.map((part) => (
     <Facts
       key={part.binary_name}
       of={[
         [part.binary_name, `${part.binary_version ?? 'unknown version'} (source: ${part.version_source})`],
+        ['Health', online ? part.health : 'unknown'],
         ['Runtime', part.runtime_type],
         ['Process', processText(part)],
         [

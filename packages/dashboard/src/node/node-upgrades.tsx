@@ -1,5 +1,6 @@
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { NodeUpgradeView } from '@hoodcloud/contracts/http/nodes';
+import { missedText } from '@hoodcloud/contracts/http/signing-text';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor, Button, Text } from '@mantine/core';
 import { useState } from 'react';
@@ -49,6 +50,7 @@ function Upgrade({ nodeId, one }: { readonly nodeId: string; readonly one: NodeU
           ['Started', one.started_at && <Ago key="began" at={one.started_at} />],
           ['Duration', duration_ms !== null && renderDuration(duration_ms)],
           ['Downtime', downtime_ms !== null && renderDuration(downtime_ms)],
+          ['Missed', missedText(one.missed)],
           ['Attempts', one.attempts > 1 && one.attempts],
         ]}
       />

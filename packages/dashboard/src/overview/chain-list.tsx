@@ -1,5 +1,6 @@
 import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { ChainSummary } from '@hoodcloud/contracts/http/overview';
+import { reportsSigning, signingCountsText } from '@hoodcloud/contracts/http/signing-text';
 import { TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { Link } from 'react-router';
@@ -62,6 +63,13 @@ function Chain({ chain }: { readonly chain: ChainSummary }) {
           </Link>
           {height !== null && ` · block ${height.toLocaleString('en')}`}
         </p>
+        {reportsSigning(chain.validators) && (
+          <p className="item-text">
+            <Link to={`${DASHBOARD_PATHS.signing}?${new URLSearchParams({ chain: id })}`}>
+              {signingCountsText(chain.validators)}
+            </Link>
+          </p>
+        )}
       </div>
       <div>
         <StackedBar parts={health} />

@@ -1,5 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { stateText } from '@hoodcloud/contracts/http/component-text';
+import { lagText } from '@hoodcloud/contracts/http/component-text';
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { FleetSummary, NodeView } from '@hoodcloud/contracts/http/nodes';
@@ -11,18 +11,19 @@ import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
-import { StatusMark } from '../components/status-mark.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
 import { FleetCounts } from '../fleet/fleet-counts.tsx';
 import { FLEET_FILTERS, nodeFilterOf } from '../fleet/fleet-filter.ts';
 import { useFreshRows } from '../live/fresh-rows.ts';
 import { TOPICS, useFleetSummary, useNodes } from '../live/queries.ts';
+import { NodeStateMark } from '../node/node-state-mark.tsx';
+import { SigningMark } from '../signing/signing-parts.tsx';
 
 const COLUMNS: readonly Column<NodeView>[] = [
   {
     name: 'Node',
-    width: '1.5fr',
+    width: '1.4fr',
     cell: ({ id, name }) => (
       <Anchor component={Link} to={pathOf('node', id)} inherit>
         {name}
@@ -31,17 +32,21 @@ const COLUMNS: readonly Column<NodeView>[] = [
   },
   {
     name: 'State',
-    width: '1fr',
-    cell: ({ display_state, components, holds }) => (
+    width: '1.2fr',
+    cell: (node) => (
       <>
-        <StatusMark status={display_state} text={stateText({ display_state, components })} />
-        {holds.length > 0 && <span title={localTimes(holds.map(holdText).join('; '))}> {keptText(holds)}</span>}
+        <NodeStateMark node={node} />
+        {node.holds.length > 0 && (
+          <span title={localTimes(node.holds.map(holdText).join('; '))}> {keptText(node.holds)}</span>
+        )}
       </>
     ),
   },
-  { name: 'Chain', width: '1.4fr', cell: ({ chain_profile_id, node_type }) => `${chain_profile_id} (${node_type})` },
-  { name: 'Versions', width: '2fr', wide: true, cell: versionsText },
-  { name: 'Height', width: '0.8fr', cell: ({ height }) => height?.toLocaleString('en') ?? '–' },
+  { name: 'Signing', width: '1fr', cell: ({ signing }) => (signing ? <SigningMark status={signing.status} /> : null) },
+  { name: 'Chain', width: '1.8fr', cell: ({ chain_profile_id, node_type }) => `${chain_profile_id} (${node_type})` },
+  { name: 'Versions', width: '1.4fr', wide: true, cell: versionsText },
+  { name: 'Height', width: '0.9fr', cell: ({ height }) => height?.toLocaleString('en') ?? '–' },
+  { name: 'Lag', width: '1fr', cell: (node) => lagText(node) ?? '–' },
   {
     name: 'Last seen',
     width: '1fr',
@@ -88,6 +93,7 @@ export function FleetPage() {
   const choice = (name: 'chain' | 'version' | 'zone', label: string, counted: Counted) => (
     <Select
       label={label}
+      w="13rem"
       placeholder="any"
       data={counted.map(({ value, nodes }) => ({ value, label: `${value} (${nodes})` }))}
       value={filter[name] === '' ? null : filter[name]}

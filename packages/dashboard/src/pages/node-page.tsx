@@ -1,8 +1,8 @@
-import { stateText } from '@hoodcloud/contracts/http/component-text';
+import { nodeHealthText, stateText } from '@hoodcloud/contracts/http/component-text';
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
-import { messagesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
+import { nodeMessagesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Group, Text } from '@mantine/core';
 import { Link, useParams } from 'react-router';
 import { localTimes } from '../api/local-time.ts';
@@ -12,52 +12,74 @@ import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
-import { StatusMark } from '../components/status-mark.tsx';
+import { Untrusted } from '../components/untrusted.tsx';
 import { Why } from '../components/why.tsx';
 import { useNewestNodeEvents, useNewestRowOf, useNode } from '../live/queries.ts';
+import { useCurrent } from '../live/use-current.ts';
 import { NodeComponents } from '../node/node-components.tsx';
 import { NodeActions } from '../node/node-hold-buttons.tsx';
+import { NodeLog } from '../node/node-log.tsx';
+import { NodeCharts, NodeFigures } from '../node/node-readings.tsx';
+import { NodeStateMark } from '../node/node-state-mark.tsx';
 import { NodeUpgrades } from '../node/node-upgrades.tsx';
+import { AttemptStatus } from '../rollout/attempt-status.tsx';
 import { TimeInPhase } from '../rollout/time-in-phase.tsx';
+import { NodeSigning } from '../signing/node-signing.tsx';
 
-/** One node: its details, components, latest rollout and history. */
+/** One node: whether it signs, its readings, log, components, latest rollout and history. */
 export function NodePage() {
   const { id = '' } = useParams();
+  const query = useNode(id);
+  const isCurrent = useCurrent(query);
   return (
-    <Loaded query={useNode(id)} what="the node">
-      {(node) => <Whole node={node} />}
+    <Loaded query={query} what="the node">
+      {(node) => <Whole node={node} isCurrent={isCurrent} />}
     </Loaded>
   );
 }
 
-function Whole({ node }: { readonly node: NodeDetail }) {
+function Whole({ node, isCurrent }: { readonly node: NodeDetail; readonly isCurrent: boolean }) {
   const events = useNewestNodeEvents(node.id);
   return (
     <>
       <PageHead title={node.name}>
         <Group gap="md">
-          <StatusMark status={node.display_state} text={stateText(node)} />
+          <NodeStateMark node={node} isCurrent={isCurrent} />
           <NodeActions node={node} />
         </Group>
       </PageHead>
+      <NodeSigning node={node} isCurrent={isCurrent} />
+      <Why title="Now" reasons={node.why} />
+      {node.components.length > 0 && (
+        <>
+          <NodeFigures node={node} isCurrent={isCurrent} />
+          <div className="sections node-sections">
+            <NodeCharts nodeId={node.id} />
+            <NodeLog nodeId={node.id} />
+          </div>
+        </>
+      )}
       <div className="two">
         <div>
-          <Why title="Now" reasons={node.why} />
           <Panel title="Node">
             <About node={node} />
           </Panel>
+          <Panel title="Components">
+            <div className="node-components">
+              <NodeComponents node={node} />
+            </div>
+          </Panel>
+        </div>
+        <div>
           <Panel title="Latest rollout of the chain">
             <NewestRollout node={node} />
           </Panel>
-          <Panel title="Components">
-            <NodeComponents node={node} />
+          <Panel title="Timeline">
+            <Loaded query={events} what="the events">
+              {(page) => <EventTimeline page={page} />}
+            </Loaded>
           </Panel>
         </div>
-        <Panel title="Timeline">
-          <Loaded query={events} what="the events">
-            {(page) => <EventTimeline page={page} />}
-          </Loaded>
-        </Panel>
       </div>
       <Panel title="Upgrade history">
         <NodeUpgrades nodeId={node.id} />
@@ -72,9 +94,17 @@ function About({ node }: { readonly node: NodeView }) {
     <Facts
       of={[
         ['Chain', `${node.chain_profile_id} (${node.node_type})`],
-        ['State', node.state],
-        ['Health', `${node.application_health}, ${node.sync_status}`],
+        ['State', stateText(node)],
+        ['Health', nodeHealthText(node)],
         ['Height', node.height?.toLocaleString('en')],
+        [
+          'Validator',
+          node.signing?.identity && (
+            <span key="validator" className="mono">
+              <Untrusted text={node.signing.identity} />
+            </span>
+          ),
+        ],
         ['Agent', node.joined_at === null ? 'has never joined' : node.online ? 'online' : 'offline'],
         ['Last seen', node.last_heartbeat_at && <Ago key="heard" at={node.last_heartbeat_at} />],
         ['Quarantined', node.quarantined_at && 'two hosts claim to be this node'],
@@ -108,9 +138,9 @@ function NewestRollout({ node }: { readonly node: NodeView }) {
                   {rollout.binary_name} {versionsOf(rollout)}
                 </Anchor>,
               ],
-              ['Status', <StatusMark key="status" status={row.status} />],
+              ['Status', <AttemptStatus key="status" node={row} />],
               ['Phase', row.upgrade_phase && <TimeInPhase key="phase" node={row} />],
-              ['Reason', messagesOf(row.why)],
+              ['Reason', nodeMessagesOf(row)],
               ['Attempts', row.attempt_count],
               ['Previous version', row.previous_version],
             ]}

@@ -8,6 +8,7 @@ import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { HostGuide } from '../hosts/host-guide.tsx';
 import { useOverview } from '../live/queries.ts';
+import { useCurrent } from '../live/use-current.ts';
 import { AttentionList } from '../overview/attention-list.tsx';
 import { ChainList } from '../overview/chain-list.tsx';
 import { ComingList } from '../overview/coming-list.tsx';
@@ -17,6 +18,7 @@ import { RunningList } from '../overview/running-list.tsx';
 /** The start page. An empty installation gets the guide to its first host instead. */
 export function OverviewPage() {
   const query = useOverview();
+  const isCurrent = useCurrent(query);
   const visit = useLocation().key;
   // The guide stays when its host arrives, until the user navigates.
   const [guidedVisit, setGuidedVisit] = useState<string | null>(null);
@@ -43,7 +45,7 @@ export function OverviewPage() {
       <Loaded query={query} what="the overview">
         {(overview) => (
           <div className="sections">
-            <HeadlineFigures overview={overview} />
+            <HeadlineFigures overview={overview} isCurrent={isCurrent} />
             <div className="section-columns">
               <AttentionList overview={overview} />
               <ComingList overview={overview} />

@@ -23,6 +23,7 @@ import { RolloutFacts } from '../rollout/rollout-facts.tsx';
 import { RolloutNodeRows } from '../rollout/rollout-node-rows.tsx';
 import { RolloutProgress } from '../rollout/rollout-progress.tsx';
 import { RolloutRules } from '../rollout/rollout-rules.tsx';
+import { RolloutSigning } from '../signing/validator-grids.tsx';
 import '../rollout/rollout.css';
 
 /** One rollout: its actions, fork, progress, batches, nodes and history. */
@@ -56,6 +57,11 @@ function Whole({ rollout }: { readonly rollout: RolloutDetail }) {
       {fork && (
         <>
           <ForkPanel rollout={rollout} fork={fork} />
+          <RolloutSigning
+            id={rollout.id}
+            chain_profile_id={rollout.chain_profile_id}
+            isHalted={fork.phase === 'halted'}
+          />
           <Group justify="space-between" gap="xs" mb={isOpen ? 'md' : 0}>
             <Button variant="transparent" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
               {isOpen ? 'Hide' : 'Show'} progress, events and settings
@@ -78,6 +84,7 @@ function Details({ rollout }: { readonly rollout: RolloutDetail }) {
     <>
       <RolloutProgress rollout={rollout} />
       {!rollout.fork && <RolloutRules rollout={rollout} />}
+      {!rollout.fork && <RolloutSigning id={rollout.id} chain_profile_id={rollout.chain_profile_id} isHalted={false} />}
       {hasStartedNodes && (
         <>
           <NodeTimelines rollout={rollout} />

@@ -2,17 +2,17 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { messagesOf, nodeBatchName, stagedText } from '@hoodcloud/contracts/http/view-text';
+import { nodeBatchName, nodeMessagesOf, stagedText } from '@hoodcloud/contracts/http/view-text';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { Anchor } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useState } from 'react';
 import { Link } from 'react-router';
 import { Listed } from '../components/listed.tsx';
-import { StatusMark } from '../components/status-mark.tsx';
 import type { Column } from '../components/virtual-rows.tsx';
 import { useFreshRows } from '../live/fresh-rows.ts';
 import { type RolloutNodeFilter, TOPICS, useRolloutNodes } from '../live/queries.ts';
+import { AttemptStatus } from './attempt-status.tsx';
 import { nodeActions } from './node-actions.tsx';
 import { RolloutNodeFilters } from './rollout-node-filters.tsx';
 import { TimeInPhase } from './time-in-phase.tsx';
@@ -43,12 +43,12 @@ export function RolloutNodeRows({ rollout }: { readonly rollout: RolloutDetail }
       width: '0.6fr',
       cell: (node) => (node.batch_index < 0 ? '–' : nodeBatchName(rollout, node)),
     },
-    { name: 'Status', width: '1fr', cell: ({ status }) => <StatusMark status={status} /> },
+    { name: 'Status', width: '1.6fr', cell: (node) => <AttemptStatus node={node} /> },
     { name: 'Phase', width: '1.2fr', cell: (node) => <TimeInPhase node={node} /> },
     ...(rollout.stage
       ? [{ name: 'Staged', width: '1.2fr', cell: (node: RolloutNodeView) => stagedText(node) ?? '–' }]
       : []),
-    { name: 'Reason', width: '3fr', wide: true, cell: (node) => messagesOf(node.why) },
+    { name: 'Reason', width: '3fr', wide: true, cell: (node) => nodeMessagesOf(node) },
     { name: 'Actions', width: '1.3fr', wide: true, cell: (node) => nodeActions(rollout, node) },
   ];
   return (

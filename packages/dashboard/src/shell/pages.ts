@@ -11,6 +11,7 @@ interface MenuEntry {
 /** The top-level pages in menu order. */
 export const PAGES: readonly MenuEntry[] = [
   { name: 'Overview', path: DASHBOARD_PATHS.overview, key: 'h' },
+  { name: 'Signing', path: DASHBOARD_PATHS.signing, key: 'v' },
   { name: 'Upcoming', path: DASHBOARD_PATHS.upcoming, key: 'u' },
   { name: 'Approvals', path: DASHBOARD_PATHS.approvals, key: 'p' },
   { name: 'Incidents', path: DASHBOARD_PATHS.incidents, key: 'i' },

@@ -4,6 +4,7 @@
  */
 const CAPABILITIES = {
   preflight: 'checks for a plan',
+  logs: 'reading the log of a running node',
   release_layouts: 'releases of several files, directories and packages',
   config_edits: 'config edits by key',
   container_args: "changes to a container's arguments",

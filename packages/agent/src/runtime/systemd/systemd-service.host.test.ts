@@ -267,6 +267,15 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     expect((await must<string[]>('logTail')).join()).not.toContain('cannot open database');
   });
 
+  it("gives no other service's lines as the log of a unit that has never run", async () => {
+    await host.writeFile('/etc/systemd/system/unused.service', unitFile(`ExecStart=${PROGRAM} infinity`));
+    await host.must('systemctl', 'daemon-reload');
+    await host.must('systemd-cat', 'echo', 'a line of another service');
+    const order = { ...AT, unit: 'unused.service', method: 'logTail', budgetMs: 1000, stableMs: 0 };
+    const answer: DriveAnswer = JSON.parse(await host.must('node', '/opt/drive.mjs', JSON.stringify(order)));
+    expect(answer).toEqual({ result: [] });
+  });
+
   it('names a unit that is not there', async () => {
     const order = { ...AT, unit: 'nothing.service', method: 'status', budgetMs: 1000, stableMs: 0 };
     const answer: DriveAnswer = JSON.parse(await host.must('node', '/opt/drive.mjs', JSON.stringify(order)));

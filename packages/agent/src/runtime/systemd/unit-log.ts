@@ -47,9 +47,10 @@ export class UnitLog {
   async tail(maxLines: number, invocationId: string): Promise<string[]> {
     const since = await this.#since();
     if (since !== null) return this.#read(maxLines, [`--since=@${since}`, ...this.#ofUnit(true)]);
-    const { user } = this.#scope;
-    const field = user === null ? '_SYSTEMD_INVOCATION_ID' : 'USER_INVOCATION_ID';
-    return this.#read(maxLines, invocationId === '' ? [] : [`${field}=${invocationId}`]);
+    // Without a filter, journalctl would answer with the lines of every service on the host.
+    if (invocationId === '') return this.#read(maxLines, this.#ofUnit(true));
+    const ofManager = this.#scope.user === null ? [] : ['+', `USER_INVOCATION_ID=${invocationId}`];
+    return this.#read(maxLines, [`_SYSTEMD_INVOCATION_ID=${invocationId}`, ...ofManager]);
   }
 
   /** The log line since the latest start that best explains why the node exited; undefined when there is none. */

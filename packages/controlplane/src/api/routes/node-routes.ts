@@ -27,10 +27,12 @@ import type { ChainFiles } from '../../manifests/chain-files.ts';
 import { fleetSummary } from '../../nodes/fleet-summary.ts';
 import { nameByOperator } from '../../nodes/naming.ts';
 import { holdNode, pinNode, releaseNode } from '../../nodes/node-holds.ts';
+import { latestReadings } from '../../nodes/node-metrics.ts';
 import { findNode, listNodes } from '../../nodes/node-read-model.ts';
 import { addNode, issueJoinToken } from '../../nodes/node-service.ts';
 import { listNodeUpgrades } from '../../nodes/node-upgrades.ts';
 import { explainNodeNow } from '../../rollouts/read/explain-node.ts';
+import { addMonitoringRoutes } from './node-monitoring-routes.ts';
 
 const tags = ['nodes'];
 const ofNode = { tags, params: idParamsSchema, ...mutationSchema, response: { 200: nodeSchema } };
@@ -39,6 +41,7 @@ const ofNode = { tags, params: idParamsSchema, ...mutationSchema, response: { 20
 export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInstance) => void {
   return (api) => {
     const routes = typedRoutes(api);
+    addMonitoringRoutes(api, db, (id) => nodeById(db, id));
     const keep = (
       request: FastifyRequest & { readonly params: { readonly id: string } },
       reply: FastifyReply,
@@ -146,7 +149,7 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
       },
       async ({ params }) => {
         const node = await nodeById(db, params.id);
-        return { ...node, why: await explainNodeNow(db, chains, node) };
+        return { ...node, readings: await latestReadings(db, node), why: await explainNodeNow(db, chains, node) };
       },
     );
     routes.post(

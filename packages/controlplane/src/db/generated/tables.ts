@@ -260,6 +260,16 @@ export interface LeaderLeasesTable {
   expires_at: Date;
 }
 
+export interface LogQueriesTable {
+  id: string;
+  node_id: string;
+  binary_name: string;
+  lines: number;
+  sent: Generated<boolean>;
+  asked_at: Generated<Date>;
+  report: Buffer | null;
+}
+
 export interface NodeComponentsTable {
   node_id: string;
   binary_name: string;
@@ -316,6 +326,7 @@ export interface NodeHeartbeatsTable {
   received_at: Generated<Date>;
   components: unknown;
   judged: Generated<unknown>;
+  lag: number | null;
 }
 
 export interface NodeHoldsTable {
@@ -746,6 +757,7 @@ export interface Tables {
   incidents: IncidentsTable;
   join_tokens: JoinTokensTable;
   leader_leases: LeaderLeasesTable;
+  log_queries: LogQueriesTable;
   node_components: NodeComponentsTable;
   node_config_state: NodeConfigStateTable;
   node_enrollments: NodeEnrollmentsTable;

@@ -62,6 +62,6 @@ export function checkPreflightId(preflightId: string): void {
 }
 
 /** @throws BadMessageError when the ID is not a UUID */
-export function checkQueryId(queryId: string): void {
-  if (!UUID.test(queryId)) throw new BadMessageError('governance_report.query_id is not a UUID');
+export function checkQueryId(message: string, queryId: string): void {
+  if (!UUID.test(queryId)) throw new BadMessageError(`${message}.query_id is not a UUID`);
 }

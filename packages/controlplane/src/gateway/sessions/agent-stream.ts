@@ -7,6 +7,7 @@ import {
   ConnectResponseSchema,
   GoAway_Reason,
   type GovernanceQuery,
+  type LogQuery,
   type Preflight,
   type SyncVerdict,
   type Welcome,
@@ -91,6 +92,10 @@ export class AgentStream {
 
   syncVerdict(verdict: SyncVerdict): void {
     this.#send({ case: 'syncVerdict', value: verdict });
+  }
+
+  logQuery(query: LogQuery): void {
+    this.#send({ case: 'logQuery', value: query });
   }
 
   resultAck(commandId: string): void {

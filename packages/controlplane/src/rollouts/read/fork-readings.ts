@@ -1,7 +1,7 @@
 import type { ForkReading } from '@hoodcloud/domain/fork/fork-readiness';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { PEERS_OF_PART } from './heartbeat-peers.ts';
+import { PEERS_OF_PART } from '../../nodes/heartbeat-peers.ts';
 
 /** The protocol's `ConsensusVotes` as JSON, which writes 64-bit numbers as text. */
 interface StoredVotes {

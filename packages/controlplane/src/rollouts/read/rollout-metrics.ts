@@ -1,16 +1,15 @@
 import type { RolloutMetrics } from '@hoodcloud/contracts/http/rollout-history';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { timestamp, timestampOrNull } from '../../http/timestamps.ts';
-import { PEERS_OF_PART } from './heartbeat-peers.ts';
+import { timestampOrNull } from '../../http/timestamps.ts';
+import { PEERS_OF_PART } from '../../nodes/heartbeat-peers.ts';
+import { chartIntervals } from '../../nodes/node-metrics.ts';
+import { compareMemory } from './rollout-memory.ts';
 
-/** Together they bound the work at 2,880 index lookups, for any number of nodes and any duration. */
-const MOST_INTERVALS = 120;
+/** It bounds the work at 2,880 index lookups, for any number of nodes and any duration. */
 const NODES_PER_GROUP = 12;
 /** How much is shown before the first attempt and after the last. */
 const MARGIN_MS = 10 * 60_000;
-/** Longer than the longest heartbeat interval, so that a gap means that a node did not report. */
-const SHORTEST_INTERVAL_MS = 15_000;
 
 type Series = RolloutMetrics['series'][number];
 type Row = Omit<Series, 'started_at'> & { readonly started_at: Date | null };
@@ -29,11 +28,10 @@ export async function findRolloutMetrics(db: Db, rolloutId: string, now: Date): 
   if (first === null) return { times: [], series: [] };
   const from = first.getTime() - MARGIN_MS;
   const to = open || last === null ? now.getTime() : Math.min(now.getTime(), last.getTime() + MARGIN_MS);
-  const stepMs = Math.max(SHORTEST_INTERVAL_MS, Math.ceil((to - from) / MOST_INTERVALS));
-  const length = Math.max(1, Math.floor((to - from) / stepMs));
-  const times = Array.from({ length }, (_, index) => timestamp(new Date(to - (length - 1 - index) * stepMs)));
+  const { times, stepMs } = chartIntervals(from, to);
   const { rows } = await seriesQuery(rolloutId, times, stepMs).execute(db);
-  return { times, series: rows.map((row) => ({ ...row, started_at: timestampOrNull(row.started_at) })) };
+  const memory = await compareMemory(db, rolloutId, first, now);
+  return { times, memory, series: rows.map((row) => ({ ...row, started_at: timestampOrNull(row.started_at) })) };
 }
 
 function seriesQuery(rolloutId: string, times: readonly string[], stepMs: number) {

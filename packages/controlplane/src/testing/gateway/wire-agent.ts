@@ -24,6 +24,7 @@ import {
   type JoinRequest,
   JoinRequestSchema,
   type JoinResponse,
+  type LogQuery,
   Operation,
   Outcome,
   type Preflight,
@@ -178,6 +179,10 @@ export class WireAgent {
 
   preflight(): Promise<Preflight> {
     return this.#first((message) => (message.case === 'preflight' ? message.value : null));
+  }
+
+  logQuery(): Promise<LogQuery> {
+    return this.#first((message) => (message.case === 'logQuery' ? message.value : null));
   }
 
   commands(): Command[] {

@@ -1,5 +1,6 @@
 import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { signingFaultsText } from '@hoodcloud/contracts/http/signing-text';
 import { forkCountdownText, forkReadinessText } from '@hoodcloud/contracts/http/view-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { useQueryClient } from '@tanstack/react-query';
@@ -8,7 +9,7 @@ import { localTime } from '../../api/local-time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { Why } from '../../components/why.tsx';
 import { useLive } from '../../live/live.tsx';
-import { TOPICS, useRollout } from '../../live/queries.ts';
+import { TOPICS, useRollout, useRolloutValidators } from '../../live/queries.ts';
 import { ForkNodes } from './fork-nodes.tsx';
 import { VotingPower } from './voting-power.tsx';
 import './fork.css';
@@ -34,15 +35,21 @@ export function ForkPanel({ rollout, fork }: { readonly rollout: RolloutDetail; 
   }, [client, rollout.id, everyMs]);
   const { isError } = useRollout(rollout.id);
   const isLive = useLive().kind === 'live' && !isError;
+  // The grids may be below the fold, and a validator can cross the fork without signing.
+  const counts = useRolloutValidators(rollout.id).data?.counts;
+  const faults = counts && phase !== 'halted' ? signingFaultsText(counts) : '';
   const reasons = rollout.why.filter(({ severity }) => severity !== 'info' || !readiness.all_ready);
   return (
     <section className="surface fork" aria-label="Fork" data-live={isLive}>
-      <div className="fork-verdict" data-tone={isLive ? toneOf(fork) : 'quiet'} aria-live="polite">
+      <div className="fork-verdict" data-tone={isLive ? (faults ? 'bad' : toneOf(fork)) : 'quiet'} aria-live="polite">
         <h2>
           {forkReadinessText(fork)}
           {!isLive && ' when last seen'}
         </h2>
-        <p>{verdict.sentence}</p>
+        <p>
+          {verdict.sentence}
+          {faults && <strong> Validators: {faults}.</strong>}
+        </p>
       </div>
       <div className="fork-parts">
         <Countdown fork={fork} />

@@ -1,10 +1,12 @@
 import type { RolloutMetrics } from '@hoodcloud/contracts/http/rollout-history';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { Text } from '@mantine/core';
+import type { ReactNode } from 'react';
+import { LineChart } from '../../components/line-chart.tsx';
 import { Loaded } from '../../components/loaded.tsx';
 import { Panel } from '../../components/panel.tsx';
 import { useRolloutMetrics } from './history-queries.ts';
-import { LineChart } from './line-chart.tsx';
 
 type Series = RolloutMetrics['series'][number];
 
@@ -15,9 +17,10 @@ const CHARTS = [
 
 /** Charts of height and peers with the canary beside the rest, each with its figures as a table. */
 export function BeforeAndAfter({ rollout }: { readonly rollout: RolloutView }) {
+  const query = useRolloutMetrics(rollout.id);
   return (
     <Panel title="Before and after">
-      <Loaded query={useRolloutMetrics(rollout.id)} what="the charts">
+      <Loaded query={query} what="the charts">
         {(metrics) =>
           metrics.series.some(({ height, peers }) => hasValues(height) || hasValues(peers)) ? (
             <div className="charts">
@@ -32,6 +35,7 @@ export function BeforeAndAfter({ rollout }: { readonly rollout: RolloutView }) {
           )
         }
       </Loaded>
+      <Memory rows={query.data?.memory ?? []} />
     </Panel>
   );
 }
@@ -96,11 +100,52 @@ function Chart({
   );
 }
 
+/** It has no colours of alarm: a restart empties caches, so a difference alone is no fault. */
+function Memory({ rows }: { readonly rows: NonNullable<RolloutMetrics['memory']> }): ReactNode {
+  if (rows.length === 0) return null;
+  const most = Math.max(1, ...rows.map(({ now_bytes }) => now_bytes));
+  return (
+    <>
+      <h3 className="rollout-subtitle">Memory</h3>
+      <table className="chart-figures" aria-label="Memory">
+        <thead>
+          <tr>
+            <th scope="col">Median resident memory</th>
+            <th scope="col">Before</th>
+            <th scope="col">Now</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((one) => (
+            <tr key={`${one.node_type} ${one.group}`}>
+              <th scope="row">
+                <div className="memory-row">
+                  <span>
+                    {one.node_type}, {one.group} <span className="batch-text">{sampleText(one)}</span>
+                  </span>
+                  <span
+                    className="memory-bar"
+                    data-group={one.group}
+                    style={{ width: `${(100 * one.now_bytes) / most}%` }}
+                  />
+                </div>
+              </th>
+              <td>{one.before_bytes === null ? '–' : bytesText(one.before_bytes)}</td>
+              <td>{bytesText(one.now_bytes)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <div className="batch-text">Memory never pauses a rollout. A node that has just restarted has empty caches.</div>
+    </>
+  );
+}
+
 const hasValues = (values: readonly (number | null)[]): boolean => values.some((value) => value !== null);
 
 const figure = (value: number | null): string => value?.toLocaleString('en', { maximumFractionDigits: 1 }) ?? '–';
 
-function sampleText({ nodes, sampled_nodes: sampled }: Series): string {
+function sampleText({ nodes, sampled_nodes: sampled }: Pick<Series, 'nodes' | 'sampled_nodes'>): string {
   if (sampled < nodes) return `sample of ${sampled} in ${nodes.toLocaleString('en')}`;
   return nodes === 1 ? '1 node' : `${nodes} nodes`;
 }

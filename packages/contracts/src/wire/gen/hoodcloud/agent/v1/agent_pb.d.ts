@@ -379,6 +379,12 @@ export declare type ConnectRequest = Message<"hoodcloud.agent.v1.ConnectRequest"
      */
     value: GovernanceReport;
     case: "governanceReport";
+  } | {
+    /**
+     * @generated from field: hoodcloud.agent.v1.LogReport log_report = 55;
+     */
+    value: LogReport;
+    case: "logReport";
   } | { case: undefined; value?: undefined };
 };
 
@@ -449,6 +455,14 @@ export declare type ConnectResponse = Message<"hoodcloud.agent.v1.ConnectRespons
      */
     value: SyncVerdict;
     case: "syncVerdict";
+  } | {
+    /**
+     * Sent only to agents with the capability `logs`.
+     *
+     * @generated from field: hoodcloud.agent.v1.LogQuery log_query = 55;
+     */
+    value: LogQuery;
+    case: "logQuery";
   } | { case: undefined; value?: undefined };
 };
 
@@ -1113,6 +1127,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: string network = 32;
    */
   network: string;
+
+  /**
+   * Resident memory of the main process and its descendants. Absent if it has none, and from agents before 0.3.0.
+   *
+   * @generated from field: optional uint64 memory_bytes = 55;
+   */
+  memoryBytes?: bigint | undefined;
 };
 
 /**
@@ -2849,6 +2870,66 @@ export declare type ConfigPreview = Message<"hoodcloud.agent.v1.ConfigPreview"> 
  * Use `create(ConfigPreviewSchema)` to create a new message.
  */
 export declare const ConfigPreviewSchema: GenMessage<ConfigPreview>;
+
+/**
+ * Asks for the end of a component's log. It is delivered at most once, and the agent remembers nothing.
+ *
+ * @generated from message hoodcloud.agent.v1.LogQuery
+ */
+export declare type LogQuery = Message<"hoodcloud.agent.v1.LogQuery"> & {
+  /**
+   * @generated from field: string query_id = 1;
+   */
+  queryId: string;
+
+  /**
+   * @generated from field: string binary_name = 2;
+   */
+  binaryName: string;
+
+  /**
+   * The agent sends at most 200, whatever is asked.
+   *
+   * @generated from field: uint32 lines = 3;
+   */
+  lines: number;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.LogQuery.
+ * Use `create(LogQuerySchema)` to create a new message.
+ */
+export declare const LogQuerySchema: GenMessage<LogQuery>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.LogReport
+ */
+export declare type LogReport = Message<"hoodcloud.agent.v1.LogReport"> & {
+  /**
+   * @generated from field: string query_id = 1;
+   */
+  queryId: string;
+
+  /**
+   * Oldest first, shortened, without colour codes and with secrets masked.
+   *
+   * @generated from field: repeated string lines = 2;
+   */
+  lines: string[];
+
+  /**
+   * Why the log could not be read; empty if it was.
+   *
+   * @generated from field: string error = 3;
+   */
+  error: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.LogReport.
+ * Use `create(LogReportSchema)` to create a new message.
+ */
+export declare const LogReportSchema: GenMessage<LogReport>;
 
 /**
  * Asks for the upgrade plan and the upgrade proposals of a Cosmos SDK node. The agent chooses the requests, which only

@@ -1,6 +1,6 @@
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { localClock, localTime } from '../../api/local-time.ts';
+import { localClock, localTime } from '../api/local-time.ts';
 
 export interface ChartData {
   /** RFC 3339. */
@@ -14,16 +14,18 @@ export interface ChartData {
     readonly markAt: string | null;
   }[];
   readonly fromZero: boolean;
+  /** Values are counts, so the axis has no fractions. */
+  readonly whole?: boolean;
 }
 
-const HEIGHT_PX = 190;
+const WHOLE_STEPS = Array.from({ length: 16 }, (_, power) => [1, 2, 5].map((step) => step * 10 ** power)).flat();
 const DAY_SECONDS = 86_400;
 
 const secondsOf = (time: string): number => Date.parse(time) / 1000;
 const numberText = (value: number): string => value.toLocaleString('en');
 
 /** Draws the chart into `box` and keeps it as wide as that, until `removed` aborts. */
-export function drawChart(box: HTMLElement, { times, lines, fromZero }: ChartData, removed: AbortSignal): void {
+export function drawChart(box: HTMLElement, { times, lines, fromZero, whole }: ChartData, removed: AbortSignal): void {
   const style = getComputedStyle(box);
   const color = (name: string) => style.getPropertyValue(name).trim();
   const strokes = lines.map(({ leads }) => color(leads ? '--first-batch' : '--rest'));
@@ -36,20 +38,25 @@ export function drawChart(box: HTMLElement, { times, lines, fromZero }: ChartDat
   const largest = Math.max(10, ...lines.flatMap(({ values }) => values.map((value) => Math.round(value ?? 0))));
   const options: UPlot.Options = {
     width: box.clientWidth,
-    height: HEIGHT_PX,
+    height: box.clientHeight,
     scales: { y: fromZero ? { range: (_, __, max) => [0, Math.max(1, max * 1.25)] } : {} },
     axes: [
       { ...axis, size: 26, space: 80, values: (_, ticks) => tickTexts(ticks) },
-      { ...axis, size: 14 + 7 * numberText(largest).length, values: (_, ticks) => ticks.map(numberText) },
+      {
+        ...axis,
+        ...(whole && { incrs: WHOLE_STEPS, space: 22 }),
+        size: 14 + 7 * numberText(largest).length,
+        values: (_, ticks) => ticks.map(numberText),
+      },
     ],
     series: [
       { label: 'Time', value: (_, seconds) => (seconds === null ? '' : localClock(seconds * 1000)) },
-      ...lines.map(({ name, leads }, index) => ({
+      ...lines.map(({ name, leads, values }, index) => ({
         label: name,
         stroke: strokes[index] ?? '',
         width: leads ? 3 : 2,
         ...(!leads && { dash: [6, 5] }),
-        points: { show: times.length < 3 },
+        points: { show: values.filter((value) => value !== null).length < 3 },
         value: (_: UPlot, value: number | null) => (value === null ? '' : numberText(value)),
       })),
     ],
@@ -60,7 +67,7 @@ export function drawChart(box: HTMLElement, { times, lines, fromZero }: ChartDat
     },
   };
   const plot = new UPlot(options, [times.map(secondsOf), ...lines.map(({ values }) => [...values])], box);
-  const resizing = new ResizeObserver(() => plot.setSize({ width: box.clientWidth, height: HEIGHT_PX }));
+  const resizing = new ResizeObserver(() => plot.setSize({ width: box.clientWidth, height: box.clientHeight }));
   resizing.observe(box);
   removed.addEventListener('abort', () => {
     resizing.disconnect();
