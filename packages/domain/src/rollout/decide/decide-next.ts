@@ -9,7 +9,7 @@ import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { followsLeader } from '../snapshot/rollout-snapshot.ts';
 import { controlReason, isReasonCode } from './active-pause.ts';
-import { selectRetries } from './decide-retries.ts';
+import { NOTHING, selectRetries } from './decide-retries.ts';
 import { decideRollback } from './decide-rollback.ts';
 import { decideUpgrade } from './decide-upgrade.ts';
 import { SUMMARIES, withUnknownOutcomes } from './rollout-outcome.ts';
@@ -34,7 +34,8 @@ function endReason({ snapshot, controls }: DecisionContext): Reason {
 function decideEnded(context: DecisionContext): RolloutDecision {
   const { status } = context.snapshot.rollout;
   if (status !== 'canceled') {
-    const { chosen, waiting, until } = selectRetries(context);
+    // A cancel that arrived as the rollout ended leaves its status, but every child would refuse to start.
+    const { chosen, waiting, until } = context.controls.cancel ? NOTHING : selectRetries(context);
     if (chosen.length > 0) return { kind: 'run', status, nodes: chosen, reasons: waiting };
     if (underwayCount(context) > 0 || waiting.length > 0) return waitForUnderway(context, status, waiting, until);
   }
