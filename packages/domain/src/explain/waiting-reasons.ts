@@ -57,6 +57,10 @@ export const WAITING_REASONS = {
   all_nodes_ended: { from: 'rollout', next: 'Nothing, or retry failed and skipped nodes (hoodctl rollout retry).' },
   no_eligible_targets: { from: 'rollout', next: 'See why each node was skipped (hoodctl rollout nodes).' },
   rollback_completed: { from: 'rollout', next: 'Nothing: it has finished.' },
+  rollback_failed: {
+    from: 'rollout',
+    next: 'See why (hoodctl rollout logs), fix the node and retry it. Then resume, or cancel to leave the others as they are.',
+  },
   rollback_incomplete: {
     from: 'rollout',
     next: 'See which nodes failed (hoodctl rollout nodes), and roll back again.',

@@ -217,6 +217,10 @@ export const REASONS = {
   },
   no_eligible_targets: { severity: 'warning', sentence: 'No node can be upgraded.{detail?}' },
   rollback_completed: { severity: 'info', sentence: 'Back on the previous version: {count nodes}.{detail?}' },
+  rollback_failed: {
+    severity: 'critical',
+    sentence: 'The rollback stopped at a failure, to protect the other nodes.{detail?}',
+  },
   rollback_incomplete: { severity: 'critical', sentence: 'Not rolled back: {count nodes}.{detail?}' },
   internal_error: { severity: 'critical', sentence: 'The control plane failed: {error}' },
   // a node

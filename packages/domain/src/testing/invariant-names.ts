@@ -4,6 +4,7 @@ export const INVARIANTS = {
   one_batch: 'First attempts of one batch only are in flight (spec, Rollout Strategies).',
   batch_size: 'Never more first attempts in flight than a batch holds.',
   rollback_batch_size: 'Never more nodes rolling back than a batch holds.',
+  failed_rollback_seen: 'No other node is rolled back after a failure that no person has seen.',
   attempts_wanted: 'No attempt starts unless it was requested.',
   no_start_after_cancel: 'Nothing starts after a cancel.',
   no_upgrade_on_the_way_back: 'No upgrade starts during a rollback.',

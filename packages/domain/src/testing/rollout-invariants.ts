@@ -114,6 +114,16 @@ function checkRun(world: RolloutWorld, { nodes, status }: Run): void {
   if (isEndedRollout(rollout.status)) coverage.hold('ended_starts_retries_only', first.length === 0, reported);
   if (rollout.direction === 'rollback') coverage.hold('no_upgrade_on_the_way_back', goesBack(chosen), reported);
   if (first.length > 0) checkFirstAttempts(world, first, status, reported);
+  if (chosen.some((row) => row.status === 'succeeded')) checkFailedRollbacks(world, reported);
+}
+
+function checkFailedRollbacks(world: RolloutWorld, reported: () => string): void {
+  const request = lastOf(world, 'rollback');
+  if (lastOf(world, 'force') > request) return;
+  const seenUntil = Math.max(lastResumeOf(world), world.controls[request]?.createdAt ?? 0);
+  const failed = world.rows.filter((row) => row.status === 'failed' && row.attemptDirection === 'rollback');
+  const isSeen = failed.every((row) => row.statusReason === 'agent_offline' || (row.endedAt ?? 0) <= seenUntil);
+  world.coverage.hold('failed_rollback_seen', isSeen, reported);
 }
 
 const goesBack = (chosen: readonly RolloutNodeFacts[]) => chosen.every((row) => row.attemptDirection === 'rollback');

@@ -62,6 +62,14 @@ export const ROLLOUT_CASES = {
   all_nodes_ended: over('completed', reason('all_nodes_ended', { succeeded: 1, failed: 0, skipped: 0 })),
   no_eligible_targets: over('failed', reason('no_eligible_targets')),
   rollback_completed: over('rolled_back', reason('rollback_completed', { count: 1 })),
+  rollback_failed: (now) =>
+    ofRollout({
+      rollout: { direction: 'rollback' },
+      nodes: [
+        ended('a', 'failed', { attemptDirection: 'rollback', endedAt: now - SECOND }),
+        ended('b', 'succeeded', { requestedAttempt: 2, attemptDirection: 'rollback' }),
+      ],
+    }),
   rollback_incomplete: over('failed', reason('rollback_incomplete', { count: 1 })),
   // the strategy and its batches
   batch_waits: () =>

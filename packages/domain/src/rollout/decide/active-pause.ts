@@ -7,12 +7,14 @@ import type { DecisionContext } from '../snapshot/decision-context.ts';
 import { stalledReason } from '../snapshot/health-holds.ts';
 import { canaryPauseReason } from '../strategy/canary.ts';
 import { classReason, maxFailuresReason, ratioReason } from './failure-threshold.ts';
+import { rollbackFailed } from './rollout-outcome.ts';
 
 /** The pauses that `force` lifts, because it overrides their cause. */
 const LIFTED_BY_FORCE: readonly string[] = [
   'failure_threshold_exceeded',
   'max_failures_exceeded',
   'failure_class_limit',
+  'rollback_failed',
   'chain_halted',
   'upgrade_regressed',
 ];
@@ -43,6 +45,7 @@ function isLifted({ snapshot, controls }: DecisionContext): boolean {
 function reasonAgain(context: DecisionContext): Reason {
   const code = context.snapshot.rollout.statusReason;
   if (code === 'failure_threshold_exceeded') return ratioReason(context);
+  if (code === 'rollback_failed') return rollbackFailed(context.snapshot.nodes);
   if (code === 'max_failures_exceeded') return maxFailuresReason(context);
   if (code === 'failure_class_limit') return classReason(context) ?? reason(code);
   if (code === 'chain_halted') return chainHaltedReason(context);

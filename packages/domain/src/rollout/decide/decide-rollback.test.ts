@@ -77,9 +77,9 @@ describe('a running rollback', () => {
     expect(reported(decideNext(aSnapshot({ rollout, nodes, controls: [ordered] }), now))).toBe('run b#2 a#2 (running)');
   });
 
-  test('is held neither by a halted chain nor by the threshold', () => {
+  test('is not held by a halted chain', () => {
     const chain = { bestHeight: 7, heightGrewAt: 0, maxBlockIntervalMs: 1_000 };
-    const nodes = [returned('a', 'failed'), due('b', 4)];
+    const nodes = [returned('a', 'rolled_back'), due('b', 4)];
     expect(reported(decideNext(aSnapshot({ rollout: back, chain, nodes, controls: [ordered] }), now))).toBe(
       'run b#2 (running)',
     );
@@ -154,6 +154,54 @@ describe('a running rollback', () => {
     );
     const again = aSnapshot({ rollout: over, nodes, controls: [...controls, aControl('rollback', 7_000)] });
     expect(reported(decideNext(again, now))).toBe('roll_back rollback_by_operator');
+  });
+});
+
+describe('a node that fails its rollback', () => {
+  const failed = returned('a', 'failed');
+  const paused = { ...back, status: 'paused', statusReason: 'rollback_failed', statusChangedAt: 5_000 } as const;
+  const decide = (over: Parameters<typeof aSnapshot>[0]) =>
+    reported(decideNext(aSnapshot({ rollout: back, nodes: [failed, due('b', 4)], controls: [ordered], ...over }), now));
+
+  test('pauses the rollback, whatever failures the upgrade tolerated', () => {
+    const rollout = { ...back, failureThreshold: 1, forceContinue: true };
+    expect(decide({ rollout, controls: [aControl('force', 1_000), ordered] })).toBe('pause rollback_failed');
+  });
+
+  test('lets the rest of its batch finish first', () => {
+    const nodes = [failed, inFlight('b', { attemptCount: 2, requestedAttempt: 2 }), due('c', 4)];
+    expect(decide({ nodes })).toBe('wait pausing rollback_failed nodes_in_flight (running)');
+  });
+
+  test('is acknowledged by a resume, and the next failure pauses again unless the rollback was forced', () => {
+    const nodes = [failed, { ...returned('b', 'failed'), endedAt: 7_000 }, due('c', 4)];
+    for (const kind of ['resume', 'force'] as const) {
+      const controls = [ordered, aControl(kind, 6_000)];
+      expect(decide({ rollout: paused, controls })).toBe('run b#2 (running)');
+      expect(decide({ nodes, controls })).toBe(kind === 'force' ? 'run c#2 (running)' : 'pause rollback_failed');
+    }
+  });
+
+  test('can be retried during the pause, which lasts until the resume', () => {
+    expect(decide({ rollout: paused, nodes: [{ ...failed, requestedAttempt: 3 }, due('b', 4)] })).toBe(
+      'run a#3 (paused)',
+    );
+    expect(decide({ rollout: paused, nodes: [returned('a', 'rolled_back'), due('b', 4)] })).toBe(
+      'pause rollback_failed',
+    );
+  });
+
+  test('does not pause if it was offline, or failed before this rollback was requested', () => {
+    expect(decide({ nodes: [{ ...failed, statusReason: 'agent_offline' }, due('b', 4)] })).toBe('run b#2 (running)');
+    expect(decide({ controls: [ordered, aControl('rollback', 6_000)] })).toBe('run b#2 (running)');
+  });
+
+  test('is not retried after a cancel that arrived as the rollback ended', () => {
+    const rollout = { ...back, status: 'failed', statusReason: 'rollback_incomplete' } as const;
+    const controls = [ordered, aControl('cancel', 6_000)];
+    expect(decide({ rollout, controls, nodes: [{ ...failed, requestedAttempt: 3 }] })).toBe(
+      'finish failed rollback_incomplete',
+    );
   });
 });
 

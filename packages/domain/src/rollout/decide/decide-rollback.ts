@@ -1,16 +1,24 @@
-import { reason } from '../../reasons/reasons.ts';
+import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { StartCandidate } from '../gates/start-gate.ts';
-import { selectStarts } from '../gates/start-gates.ts';
+import { type GateSelection, selectStarts } from '../gates/start-gates.ts';
 import type { DecisionContext } from '../snapshot/decision-context.ts';
 import { drain, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
 import { isOffered, wantsAttempt } from '../snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 import { activePause } from './active-pause.ts';
-import { notRolledBack, rollbackCompleted, rollbackIncomplete } from './rollout-outcome.ts';
+import {
+  isFailedRollback,
+  notRolledBack,
+  rollbackCompleted,
+  rollbackFailed,
+  rollbackIncomplete,
+} from './rollout-outcome.ts';
+
+type Timed = Pick<RolloutNodeFacts, 'nodeId' | 'durationMs'>;
 
 /** Rolls back the fastest nodes first, so that most nodes recover soonest. Ids break ties. */
-function rollbackOrder(a: RolloutNodeFacts, b: RolloutNodeFacts): number {
+export function rollbackOrder(a: Timed, b: Timed): number {
   const difference = (a.durationMs ?? Number.MAX_SAFE_INTEGER) - (b.durationMs ?? Number.MAX_SAFE_INTEGER);
   return difference !== 0 ? difference : a.nodeId < b.nodeId ? -1 : 1;
 }
@@ -20,21 +28,26 @@ function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
   return { kind: 'finish', status: 'rolled_back', reason: rollbackCompleted(nodes) };
 }
 
+function wantsRollback(row: RolloutNodeFacts): boolean {
+  return row.attemptDirection === 'rollback' && wantsAttempt(row);
+}
+
 /**
- * The next step of a rollback: sequential batches of `batchSize`, fastest nodes first. Canaries, observation, approval
- * and the failure threshold do not apply, but the gates do. A node that a gate blocks does not block the others.
+ * What broke one node may break the next, so a failure that nobody has acknowledged holds the others. The upgrade's
+ * limits, and a force from that time, were decisions about another binary.
  */
-export function decideRollback(context: DecisionContext): RolloutDecision {
+function failurePause({ snapshot: { nodes }, controls: { rollback, resume, force } }: DecisionContext): Reason | null {
+  const requestedAt = rollback?.createdAt ?? 0;
+  if (force !== null && force.createdAt > requestedAt) return null;
+  const since = Math.max(requestedAt, resume?.createdAt ?? 0);
+  const hasFailed = nodes.some((row) => isFailedRollback(row) && (row.endedAt ?? 0) > since);
+  return hasFailed && nodes.some((row) => row.status !== 'failed' && wantsRollback(row)) ? rollbackFailed(nodes) : null;
+}
+
+/** The rows that start now, of those that want a rollback. */
+function selectBatch(context: DecisionContext, rows: readonly RolloutNodeFacts[]): GateSelection {
   const { snapshot, now } = context;
-  const hold = activePause(context);
-  if (hold) {
-    const status = snapshot.rollout.status === 'paused' ? 'paused' : 'running';
-    const pausing = reason('pausing', { count: underwayCount(context) });
-    return drain(context, status, [pausing, hold], { kind: 'pause', status: 'paused', reason: hold, reasons: [hold] });
-  }
-  const wanted = snapshot.nodes.filter(
-    (row) => row.attemptDirection === 'rollback' && wantsAttempt(row) && !isOffered(row, now),
-  );
+  const wanted = rows.filter((row) => wantsRollback(row) && !isOffered(row, now));
   // An expired offer belongs to the current batch. A new batch starts only when nothing is in progress.
   const lapsed = wanted.filter((row) => row.offeredAt !== null);
   const room = snapshot.rollout.batchSize - underwayCount(context);
@@ -44,8 +57,30 @@ export function decideRollback(context: DecisionContext): RolloutDecision {
   const candidates = pool
     .toSorted((a, b) => offline(a) - offline(b) || rollbackOrder(a, b))
     .map((row): StartCandidate => ({ row, purpose: 'rollback' }));
-  const { chosen, waiting, until } = selectStarts(candidates, context);
-  const nodes = chosen.slice(0, snapshot.rollout.batchSize);
+  const selection = selectStarts(candidates, context);
+  return { ...selection, chosen: selection.chosen.slice(0, snapshot.rollout.batchSize) };
+}
+
+/** A failed node can be retried before the others follow, unless an operator has paused the rollback. */
+function decideHeld(context: DecisionContext, hold: Reason): RolloutDecision {
+  const { snapshot, controls } = context;
+  const status = snapshot.rollout.status === 'paused' ? 'paused' : 'running';
+  const failed = controls.pause ? [] : snapshot.nodes.filter((row) => row.status === 'failed');
+  const { chosen, waiting } = selectBatch(context, failed);
+  const reasons = [hold, ...waiting];
+  if (chosen.length > 0) return { kind: 'run', status, nodes: chosen, reasons };
+  const pausing = reason('pausing', { count: underwayCount(context) });
+  return drain(context, status, [pausing, hold], { kind: 'pause', status: 'paused', reason: hold, reasons });
+}
+
+/**
+ * The next step of a rollback: sequential batches of `batchSize`, fastest nodes first, until one fails. Canaries,
+ * observation and approval do not apply, but the gates do. A node that a gate blocks does not block the others.
+ */
+export function decideRollback(context: DecisionContext): RolloutDecision {
+  const hold = activePause(context) ?? failurePause(context);
+  if (hold) return decideHeld(context, hold);
+  const { chosen: nodes, waiting, until } = selectBatch(context, context.snapshot.nodes);
   if (nodes.length > 0) return { kind: 'run', status: 'running', nodes, reasons: waiting };
   if (underwayCount(context) > 0 || waiting.length > 0) return waitForUnderway(context, 'running', waiting, until);
   return finish(context);

@@ -123,9 +123,25 @@ export function leftOnlySilentNodes(rows: Rows): boolean {
   return left.length > 0 && left.every((row) => isUntouched(row) || hasUnknownOutcome(row));
 }
 
+/** Whether the node's rollback was tried and failed. */
+export function isFailedRollback(row: RolloutNodeFacts): boolean {
+  return row.status === 'failed' && row.attemptDirection === 'rollback' && !isUntouched(row);
+}
+
+/** The reason of a rollback that has paused at a failure. */
+export function rollbackFailed(rows: Rows): Reason {
+  return reason(
+    'rollback_failed',
+    detail([
+      ...listed('Rollback failed', rows.filter(isFailedRollback)),
+      ...listed('Still on the new version', notRolledBack(rows).filter(isUntouched)),
+    ]),
+  );
+}
+
 export function rollbackIncomplete(rows: Rows): Reason {
   const left = notRolledBack(rows);
-  const failed = left.filter((row) => !isUntouched(row) && !hasUnknownOutcome(row));
+  const failed = left.filter(isFailedRollback);
   const sentences = [
     ...listed('Still on the new version', left.filter(isUntouched)),
     ...listed('Rollback failed', failed),
