@@ -12,6 +12,7 @@ import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { confirmDowngrades, YES_TO_DOWNGRADE } from '../rollouts/start-rollout.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 import { addGroupControlCommands, startGroup } from './group-control-commands.ts';
 import { type GroupFlags, groupRequest, withGroupOptions } from './group-request.ts';
@@ -72,6 +73,7 @@ export function addGroupCommands(program: Command, act: Act): void {
     .option('--start', 'start it immediately')
     .option('--watch', 'with --start: watch the progress')
     .addHelpText('after', CREATE_AFTER)
+    .option(...YES_TO_DOWNGRADE)
     .action(act<CreateFlags>(create));
   group
     .command('list')
@@ -113,7 +115,17 @@ async function plan(io: CommandIo, _: readonly string[], flags: GroupFlags): Pro
 
 async function create(io: CommandIo, _: readonly string[], flags: CreateFlags): Promise<ExitCode | undefined> {
   const api = await io.api();
-  const created = await api.post<RolloutGroupDetail>(PATHS.groups, await groupRequest(api, flags));
+  const request = await groupRequest(api, flags);
+  await confirmDowngrades(
+    io,
+    flags,
+    async () => {
+      const { components } = await api.post<RolloutGroupPlanView>(PATHS.groups, request, { dry_run: true });
+      return components.flatMap((component) => component.plan.downgrades ?? []);
+    },
+    'hoodctl group plan --help',
+  );
+  const created = await api.post<RolloutGroupDetail>(PATHS.groups, request);
   if (flags.start) return startGroup(io, created.id, flags.watch === true);
   io.answer(created, (group) => renderGroup(group, io.context.now()));
   io.remark(`Created but not started. Next: hoodctl group ${created.stage ? 'stage' : 'start'} ${created.id} --watch`);

@@ -6,7 +6,7 @@ import { resolvePlanId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { renderSavedPlan, renderSavedPlans } from '../rollouts/saved-plan-text.ts';
-import { type StartFlags, startAt } from '../rollouts/start-rollout.ts';
+import { confirmDowngrades, type StartFlags, startAt, YES_TO_DOWNGRADE } from '../rollouts/start-rollout.ts';
 
 const AFTER = `
 ID is a plan's id, a prefix of it, or "latest".
@@ -40,6 +40,7 @@ export function addPlanCommands(program: Command, act: Act): void {
     .option('--watch', 'watch the progress')
     .option('--reason <text>', 'reason, recorded in the audit log')
     .option('--dry-run', 'check whether the action is allowed, without performing it')
+    .option(...YES_TO_DOWNGRADE)
     .addHelpText('after', START_AFTER)
     .action(act<StartFlags>(start));
 }
@@ -56,5 +57,13 @@ async function show(io: CommandIo, [given = '']: readonly string[]): Promise<voi
 }
 
 async function start(io: CommandIo, [given = '']: readonly string[], flags: StartFlags): Promise<ExitCode | undefined> {
-  return startAt(io, PATHS.savedPlanStart(await resolvePlanId(await io.api(), given)), flags);
+  const api = await io.api();
+  const id = await resolvePlanId(api, given);
+  await confirmDowngrades(
+    io,
+    flags,
+    async () => (await api.get<SavedPlanDetail>(PATHS.savedPlan(id))).plan.downgrades,
+    `hoodctl plan show ${id}`,
+  );
+  return startAt(io, PATHS.savedPlanStart(id), flags);
 }

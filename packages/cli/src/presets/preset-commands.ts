@@ -59,6 +59,12 @@ function renderPreset(view: PresetView): string {
     ['Binaries', lines(recognition.flatMap(({ programs }) => programs))],
     ['Images', lines(recognition.flatMap(({ images = [] }) => images))],
     ['Endpoints', lines(endpoints.map(endpointText))],
+    [
+      'Required steps',
+      lines(
+        (view.required_steps ?? []).map(({ since, oldest }) => `${since} and later upgrade from ${oldest} or later`),
+      ),
+    ],
     ['Hazards', lines(hazards)],
   ]);
   const yaml = (value: object) => stringify(value, { lineWidth: 0, aliasDuplicateObjects: false });

@@ -5,18 +5,13 @@ import type { Command } from 'commander';
 import { resolveRolloutId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
+import { canAsk } from '../command/questions.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { planExitCode, renderPlan } from './plan-text.ts';
 import { type RequestFlags, rolloutRequest, withRequestOptions } from './rollout-request.ts';
 import { renderRollout } from './rollout-text.ts';
 import { savePlan } from './save-plan.ts';
-import { startAndShow } from './start-rollout.ts';
-
-interface StartFlags {
-  readonly watch?: boolean;
-  readonly reason?: string;
-  readonly dryRun?: boolean;
-}
+import { type StartFlags, startAndShow, YES_TO_DOWNGRADE } from './start-rollout.ts';
 
 const PLAN_AFTER = `
 Shows which nodes would be upgraded in which order, which are skipped and why, and every rule the request breaks.
@@ -52,8 +47,9 @@ export function addCreateCommands(rollout: Command, act: Act): void {
     .description('create a rollout')
     .option('--start', 'start it immediately')
     .option('--watch', 'with --start: watch the progress')
+    .option(...YES_TO_DOWNGRADE)
     .addHelpText('after', CREATE_AFTER)
-    .action(act<RequestFlags & { start?: boolean; watch?: boolean }>(create));
+    .action(act<RequestFlags & StartFlags & { start?: boolean }>(create));
   rollout
     .command('start')
     .argument('<id>', 'the rollout, or "latest"')
@@ -61,6 +57,7 @@ export function addCreateCommands(rollout: Command, act: Act): void {
     .option('--watch', 'watch the progress')
     .option('--reason <text>', 'reason, recorded in the audit log')
     .option('--dry-run', 'check whether the action is allowed, without performing it')
+    .option(...YES_TO_DOWNGRADE)
     .action(act<StartFlags>(start));
 }
 
@@ -81,10 +78,12 @@ async function plan(io: CommandIo, _: readonly string[], flags: PlanFlags): Prom
 async function create(
   io: CommandIo,
   _: readonly string[],
-  flags: RequestFlags & { start?: boolean; watch?: boolean },
+  flags: RequestFlags & StartFlags & { start?: boolean },
 ): Promise<ExitCode | undefined> {
   const api = await io.api();
   const created = await api.post<RolloutDetail>(PATHS.rollouts, await rolloutRequest(api, flags));
+  const willAsk = flags.start && !flags.yes && canAsk(io);
+  if (!willAsk) for (const { message } of created.downgrades ?? []) io.remark(message);
   if (!flags.start) {
     io.answer(created, (rollout) => renderRollout(rollout, io.context.now()));
     io.remark(`Created but not started. Next: hoodctl rollout start ${created.id} --watch`);

@@ -62,7 +62,10 @@ export function withRolloutOptions(command: Command): Command {
       'all_at_once',
     ]),
   );
-  return withSharedOptions(command).option('--source-version <version>', 'the version that the nodes must have now');
+  return withSharedOptions(command).option(
+    '--source-version <version>',
+    'the version that the nodes must have now; others are skipped',
+  );
 }
 
 /** Adds the options that a rollout and a group have in common. */
@@ -115,6 +118,9 @@ export function withSharedOptions(command: Command): Command {
 export async function rolloutRequest(api: ApiClient, flags: RequestFlags): Promise<CreateRolloutInput> {
   const fromFile = flags.file === undefined ? {} : await readRequestFile(flags.file);
   const request = { ...fromFile, ...(await fieldsOfFlags(api, flags)) };
+  // Without a manifest, `source_version` selects no nodes.
+  if (flags.sourceVersion !== undefined && request.upgrade_id === undefined)
+    request.upgrades_from = [flags.sourceVersion];
   const turnsForkOff = request.activation === 'rollout' || request.stage === false;
   const fork = request.strategy === undefined || turnsForkOff ? await manifestFork(api, request) : undefined;
   if (fork && turnsForkOff) {

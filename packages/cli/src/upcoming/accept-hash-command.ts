@@ -4,8 +4,8 @@ import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { pairs } from '../command/pairs-option.ts';
+import { confirm } from '../command/questions.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
-import { confirm } from '../upgrade/questions.ts';
 import { findUpgrade, UPGRADE_ARGUMENT } from './find-upgrade.ts';
 import { showUpgrade } from './show-upgrade.ts';
 

@@ -10,9 +10,9 @@ import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { type Command, Option } from 'commander';
 import type { CommandIo } from '../command/command-io.ts';
 import { wholeNumber } from '../command/number-options.ts';
+import { confirm } from '../command/questions.ts';
 import { CliError } from '../core/cli-error.ts';
 import { writeNewFile } from '../imports/finish-import.ts';
-import { confirm } from '../upgrade/questions.ts';
 import { findUpgrade } from './find-upgrade.ts';
 import { showUpgrade } from './show-upgrade.ts';
 

@@ -4,8 +4,8 @@ import { forkOfRelease, type KnownFork, knownForkText } from '@hoodcloud/domain/
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { allPages } from '../api/all-pages.ts';
 import { ApiError } from '../api/problem.ts';
+import { confirm } from '../command/questions.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
-import { confirm } from './questions.ts';
 import type { Upgrade } from './upgrade-manifest.ts';
 import { runningVersions } from './upgrade-target.ts';
 

@@ -13,12 +13,12 @@ import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announce
 import { fileNameOf, splitAddress } from '@hoodcloud/domain/release/import/announcement';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import type { CommandIo } from '../command/command-io.ts';
+import { choose, confirm } from '../command/questions.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { byPlatform } from '../imports/import-options.ts';
 import { asCliError, requireUrl, type SourceAccess } from '../imports/release-access.ts';
 import { uploadBuilds } from '../uploads/local-builds.ts';
 import type { FoundRelease } from './manifest-text.ts';
-import { choose, confirm } from './questions.ts';
 import type { UpgradeFlags } from './upgrade-flags.ts';
 import type { UpgradeTarget } from './upgrade-target.ts';
 

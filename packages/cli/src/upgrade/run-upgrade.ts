@@ -8,6 +8,7 @@ import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
+import { confirm } from '../command/questions.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { writeNewFile } from '../imports/finish-import.ts';
@@ -18,7 +19,6 @@ import { installsBuilds } from '../uploads/upload-file.ts';
 import { endLines, type WatchEnd } from '../watch/rollout-views.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { calendarFork } from './calendar-fork.ts';
-import { confirm } from './questions.ts';
 import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
 import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
 import { findTarget, typesBehind } from './upgrade-target.ts';
@@ -134,7 +134,7 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
     return end(upgrade, { exitCode: EXIT.failed, sentence: 'Not started.', next: 'hoodctl upgrade --help' });
   }
   const when = plan.fork === undefined ? '' : ` at height ${plan.fork.height}`;
-  const question = `Upgrade ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}${when}?`;
+  const question = `${plan.downgrades ? 'Downgrade' : 'Upgrade'} ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}${when}?`;
   if (!flags.yes && !(await confirm(io, question))) {
     const next = `add --yes, or: hoodctl plan start ${saved.id} --watch`;
     return end(upgrade, { exitCode: EXIT.planWouldChange, sentence: 'Not started.', next });

@@ -8,11 +8,11 @@ import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { ApiClient } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
+import { choose } from '../command/questions.ts';
 import { CliError } from '../core/cli-error.ts';
 import type { SourceAccess } from '../imports/release-access.ts';
 import type { CalendarFork } from './calendar-fork.ts';
 import { upgradeIdOf, upgradeManifest } from './manifest-text.ts';
-import { choose } from './questions.ts';
 import { describesRelease, type UpgradeFlags } from './upgrade-flags.ts';
 import { typesBehind, type UpgradeTarget } from './upgrade-target.ts';
 

@@ -10,9 +10,9 @@ import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { CommandIo } from '../command/command-io.ts';
+import { choose } from '../command/questions.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { typesOfFlag } from '../rollouts/rollout-request.ts';
-import { choose } from './questions.ts';
 import type { UpgradeFlags } from './upgrade-flags.ts';
 
 /** What an upgrade changes: one component, on the nodes of some or all types. */

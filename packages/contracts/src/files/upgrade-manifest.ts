@@ -1,5 +1,6 @@
 import { CHECKPOINT_MODES } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
+import { isVersionPattern } from '@hoodcloud/domain/release/upgrade-path';
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import { configEditsSchema } from './config-edit.ts';
@@ -34,6 +35,17 @@ export const configChangeSchema = z.strictObject({
     .describe('An alias of `overrides`. If both set a variable, `overrides` takes precedence.'),
 });
 
+/** The versions that a release can be installed over. */
+export const upgradesFromSchema = z
+  .array(
+    z
+      .string()
+      .max(60)
+      .refine(isVersionPattern, 'must be a version such as v1.4.2, a release line such as 1.4.x, or ">=1.4.0"'),
+  )
+  .min(1)
+  .max(50);
+
 /** The fields that `artifacts` replaces with one value per platform. */
 const TARGET_FIELDS = ['target_url', 'target_checksum', 'target_member', 'target_signature'] as const;
 
@@ -53,6 +65,12 @@ const manifestFields = z.strictObject({
     ),
   binary_name: z.string().min(1).max(100).describe("The component to upgrade, one of the profile's `binaries`."),
   target_version: z.string().min(1).max(50).describe('The version that nodes run after the upgrade.'),
+  upgrades_from: upgradesFromSchema
+    .optional()
+    .describe(
+      'The versions that this release upgrades from, such as `v1.4.2`, `1.4.x` or `">=1.4.0"`. Nodes on any other are ' +
+        "skipped. Default: the required steps of the component's preset, or any version.",
+    ),
   released_at: z.iso
     .datetime({ offset: true, error: 'must be a time such as 2026-08-21T14:00:00Z' })
     .optional()

@@ -105,6 +105,7 @@ export function startConsequence(plan: RolloutPlanView): string {
   const refusing = countNodes(plan.host_checks?.refusals ?? []);
   const batches = plan.batches.length === 1 ? 'all in one batch' : `in ${plan.batches.length} batches`;
   const sentences = [
+    ...(plan.downgrades ?? []).map(({ message }) => message),
     `${nodes === 1 ? '1 node' : `${nodes} nodes`} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped during its upgrade.`,
     first?.canary ? `The canaries go first: ${namesText(first.nodes.map(({ node_name }) => node_name))}.` : '',
     plan.estimate.rollout_ms === null ? '' : `It takes ${estimateText(plan)}.`,

@@ -176,6 +176,15 @@ const planHookSchema = z
   .meta({ id: 'PlanHook' });
 export type PlanHookView = z.infer<typeof planHookSchema>;
 
+export const downgradeSchema = z
+  .object({
+    from_version: z.string().describe('A version that some of the nodes run now.'),
+    by: z.enum(['number', 'date']).describe('Whether the target has a lower number, or was released earlier.'),
+    message: z.string().describe('A message that names both versions and the risk.'),
+  })
+  .meta({ id: 'Downgrade' });
+export type DowngradeView = z.infer<typeof downgradeSchema>;
+
 /** What a rollout would do: which nodes in which order, which are skipped and why, and every rule it breaks. */
 export const rolloutPlanSchema = z
   .object({
@@ -274,6 +283,10 @@ export const rolloutPlanSchema = z
         }),
       )
       .describe('The versions that the nodes run now.'),
+    downgrades: z
+      .array(downgradeSchema)
+      .optional()
+      .describe('The running versions that are newer than the target. Absent if there are none.'),
     failures_allowed: z
       .number()
       .int()

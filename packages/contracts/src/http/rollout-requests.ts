@@ -13,6 +13,7 @@ import {
 import { DURATION_PATTERN, parseDuration } from '@hoodcloud/domain/time/duration-text';
 import { z } from 'zod';
 import { auditReasonSchema, timeInputSchema, uuidSchema } from '../common/fields.ts';
+import { upgradesFromSchema } from '../files/upgrade-manifest.ts';
 import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { policyNameSchema } from '../policies/policy-name.ts';
 import { batchOrderFields } from './batch-order.ts';
@@ -67,7 +68,13 @@ export const createRolloutSchema = z
       .max(50)
       .optional()
       .describe(
-        "The version to upgrade from. Required without `upgrade_id`; otherwise it defaults to each node's own.",
+        'The version to upgrade from. With `upgrade_id` it is optional, and nodes on any other version are skipped. ' +
+          'Without, it is required and only describes the upgrade: use `upgrades_from` to skip nodes.',
+      ),
+    upgrades_from: upgradesFromSchema
+      .optional()
+      .describe(
+        "Skip nodes that run none of these versions, such as `v1.4.2`, `1.4.x` or `>=1.4.0`. A manifest's own list also applies.",
       ),
     target_version: z
       .string()

@@ -11,6 +11,7 @@ import { failureClassesSchema } from './failure-classes.ts';
 import { forkProgressSchema } from './fork-progress.ts';
 import { nodeTypeViewFields } from './node-type-fields.ts';
 import { optionViewFields } from './rollout-options.ts';
+import { downgradeSchema } from './rollout-plan.ts';
 
 /** The latest decision of `decideNext`. */
 export const waitingSchema = z.object({
@@ -171,6 +172,10 @@ export const rolloutDetailSchema = rolloutSchema
       .enum(['unchanged', 'changed', 'missing'])
       .nullable()
       .describe('Whether the manifest has changed since the rollout was created; null in manual mode.'),
+    downgrades: z
+      .array(downgradeSchema)
+      .optional()
+      .describe('The running versions that are newer than the target. Absent once the rollout has started.'),
     source_versions: z
       .array(z.string())
       .describe('The versions that its nodes ran before it, oldest first. Empty if none is known.'),

@@ -67,6 +67,11 @@ export const lighthouse: Preset = {
     },
     image: 'sigp/lighthouse:v{version}',
   },
+  // These releases dropped the migrations from before database schemas 16 and 19.
+  required_steps: [
+    { since: 'v4.6.0', oldest: 'v4.0.1' },
+    { since: 'v5.3.0', oldest: 'v4.6.0' },
+  ],
   hazards: [
     'The first start may migrate the database. A rollback then needs "lighthouse db migrate" of the new binary, ' +
       'and is not always possible.',

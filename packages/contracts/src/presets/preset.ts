@@ -1,4 +1,5 @@
 import type { ChainData } from '@hoodcloud/domain/plan/checkpoint-policy';
+import type { RequiredStep } from '@hoodcloud/domain/release/upgrade-path';
 import type { ChainProfile, ComponentHealthRules } from '../files/chain-profile.ts';
 import type { ChainRuntime } from '../files/chain-runtime.ts';
 import type { ReleaseSource } from '../files/release-source.ts';
@@ -32,6 +33,8 @@ export interface Preset {
   readonly has_governance?: true;
   /** One release runs both the old and the new rules, so it is installed before an upgrade's height. */
   readonly switches_by_itself?: true;
+  /** Releases that have dropped old migrations. A manifest's `upgrades_from` replaces this. */
+  readonly required_steps?: readonly RequiredStep[];
   /** What an operator should know before any upgrade of this client. Plans show it. */
   readonly hazards: readonly string[];
 }

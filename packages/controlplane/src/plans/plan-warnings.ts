@@ -38,6 +38,7 @@ export async function planWarnings(
   // A fork halts every node anyway, so the share that is down at once is no risk of the rollout.
   const shares = upgrade.fork === undefined ? view.shares : [];
   return [
+    ...(view.downgrades ?? []).map(({ message }) => message),
     ...prepared.calendarWarnings,
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
@@ -90,7 +91,7 @@ function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], 
     found.push(`No version is recorded for ${names}: a rollback needs the backup on the host.`);
   }
   const others = eligible.filter(({ version }) => version !== null && version !== request.source_version);
-  if (request.source_version !== undefined && others.length > 0) {
+  if (request.upgrade_id === undefined && request.source_version !== undefined && others.length > 0) {
     found.push(
       `${others.map(({ name, version }) => `${name} (${version})`).join(', ')} do not run ${request.source_version}.`,
     );

@@ -11,6 +11,7 @@ import { reasonView } from '../http/reason-view.ts';
 import { powerShares } from '../rollouts/create/power-shares.ts';
 import { type PreparedRollout, prepareRollout, type RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
+import { findDowngrades } from '../rollouts/release/downgrades.ts';
 import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { batchOrderOf } from '../rollouts/store/batch-order-of.ts';
 import { artifactChecks } from './artifact-checks.ts';
@@ -74,6 +75,8 @@ export async function planView(
       new Date(),
     ),
   ]);
+  const running = sourcesOf(eligible).flatMap(({ version }) => version ?? []);
+  const downgrades = await findDowngrades(db, sources.files.manifests, { ...request, ...upgrade }, running);
   const view = {
     chain_profile_id: request.chain_profile_id,
     binary_name: upgrade.binary_name,
@@ -113,6 +116,7 @@ export async function planView(
       eligibility.kind === 'skipped' ? [{ node_id: id, node_name: name, reason: reasonView(eligibility.reason) }] : [],
     ),
     sources: sourcesOf(eligible),
+    ...(downgrades.length > 0 && { downgrades }),
     failures_allowed: failuresAllowed(request, eligible.length),
     violations: [...violations],
   };

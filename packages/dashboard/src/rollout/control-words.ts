@@ -69,8 +69,11 @@ export const CONTROL_WORDS: Readonly<Record<RolloutControlKind, ControlWords>> =
   start: {
     endpoint: 'start',
     button: 'Start',
-    consequence: ({ binary_name, target_version, chain_profile_id }) =>
-      `Nodes of ${chain_profile_id} will be upgraded to ${binary_name} ${target_version}, batch by batch.`,
+    consequence: ({ binary_name, target_version, chain_profile_id, downgrades = [] }) =>
+      [
+        ...downgrades.map(({ message }) => message),
+        `Nodes of ${chain_profile_id} will be upgraded to ${binary_name} ${target_version}, batch by batch.`,
+      ].join(' '),
     grave: true,
   },
   pause: {

@@ -273,6 +273,10 @@ export const WAITING_REASONS = {
   node_removed: { from: 'targets', next: 'Nothing. Its host can join again as a new node (hoodctl join-command).' },
   never_joined: { from: 'targets', next: 'Install the agent on its host and join it (hoodctl node join-token).' },
   earlier_component_failed: { from: 'targets', next: COMPONENT },
+  source_version_mismatch: {
+    from: 'targets',
+    next: 'Upgrade it to a required version first. If its version is unknown, set it with hoodctl node name-version.',
+  },
   failed_this_version: {
     from: 'targets',
     next: 'See why it failed in that rollout, fix the cause, then create a rollout with retry_failed (--retry-failed).',

@@ -1,5 +1,6 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { bareSha256 } from '../release/checksum.ts';
+import { type SourceRule, sourceRefusal } from '../release/upgrade-path.ts';
 import type { NodeState } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { type Admission, admissionReason } from './admission.ts';
@@ -47,6 +48,8 @@ export interface NodeEligibilityFacts extends Admission {
   readonly capabilities?: readonly string[];
   /** The component that the rollout's `binary_name` names; null when the node has none. */
   readonly component: ComponentFacts | null;
+  /** The component's version; null or omitted if none is recorded. */
+  readonly version?: string | null;
   /** An earlier component of the rollout's group that failed on this node; null or omitted if none did. */
   readonly failedBefore?: string | null;
   /**
@@ -76,6 +79,8 @@ export interface RolloutTargetFacts {
   readonly editsOnHost?: boolean;
   /** What the node's agent must be able to do; omitted if nothing. */
   readonly capabilities?: readonly string[];
+  /** What the node must run now; omitted if anything. */
+  readonly sourceRules?: readonly SourceRule[];
   readonly offlinePolicy: 'skip' | 'wait';
   /** An operator asked to include nodes that failed this version before. */
   readonly retryFailed: boolean;
@@ -132,6 +137,8 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
     const { rolloutId, at } = node.failedVersion;
     return reason('failed_this_version', { version: target.targetVersion, rollout: rolloutId, at: isoTime(at) });
   }
+  const [unfit] = (target.sourceRules ?? []).flatMap((rule) => sourceRefusal(node.version ?? null, rule) ?? []);
+  if (unfit) return unfit;
   if (!node.online && !node.reconnecting && target.offlinePolicy === 'skip') {
     const since = node.lastHeartbeatAt;
     return reason('agent_offline', { node: nodeId, since: since === null ? 'ever' : isoTime(since) });

@@ -93,6 +93,10 @@ export const REASONS = {
     sentence:
       'Its upgrade to {version} failed at {at} in rollout {rollout}. Only a rollout that retries failed nodes includes it again.',
   },
+  source_version_mismatch: {
+    severity: 'warning',
+    sentence: 'It runs {running}, but the upgrade to {version} requires {wanted}.{path?}',
+  },
   picked_up_late: {
     severity: 'info',
     sentence: 'The node {came} during the rollout, so it is upgraded after all the others.',

@@ -105,6 +105,7 @@ export const NODE_CASES = {
   node_removed: leftOut(reason('node_removed')),
   never_joined: leftOut(reason('never_joined')),
   earlier_component_failed: leftOut(reason('earlier_component_failed', { binary: 'execution' })),
+  source_version_mismatch: leftOut(reason('source_version_mismatch', { running: 'v1', version: 'v3', wanted: 'v2' })),
   failed_this_version: leftOut(
     reason('failed_this_version', { version: 'v2.0.0', rollout: 'r0', at: '2026-01-01T00:00:00.000Z' }),
   ),

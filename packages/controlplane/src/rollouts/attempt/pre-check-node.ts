@@ -189,7 +189,9 @@ function startReason(row: RolloutNodeRow, controls: Awaited<ReturnType<typeof lo
 /** Why the node's eligibility keeps it from starting; null when it does not. */
 export function skipReasonOf(eligibility: Eligibility | undefined, stageState: StageState | null): Reason | null {
   if (eligibility?.kind !== 'skipped') return null;
-  return eligibility.reason.code === 'already_at_target' && maySwapByItself(stageState) ? null : eligibility.reason;
+  // A node that has just swapped runs a binary that may have no version on record yet.
+  const followsFromSwap = ['already_at_target', 'source_version_mismatch'].includes(eligibility.reason.code);
+  return followsFromSwap && maySwapByItself(stageState) ? null : eligibility.reason;
 }
 
 async function begin(tx: Db, rollout: RolloutRow, starts: readonly Start[]): Promise<void> {

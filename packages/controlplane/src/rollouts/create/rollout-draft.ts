@@ -17,6 +17,7 @@ import { missingSignatures, targetArtifacts } from '../release/target-artifacts.
 import { withFork } from './fork-request.ts';
 import { aliasProblems, resolveAliases } from './request-aliases.ts';
 import { nodeTypeProblems, withNodeTypes } from './request-node-types.ts';
+import { withSourceRules } from './source-rules.ts';
 import { defineUpgrade, type RolloutFiles, type UpgradeFacts, type WantedChange } from './upgrade-definition.ts';
 
 /** A requested rollout with the manifest and defaults applied, and the errors found so far. */
@@ -49,7 +50,8 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
   const request = withFork(withNodeTypes(body, nodeTypes), declaredFork);
   const needsSecondPerson = profile.two_person_approval && wanted.migration_type === 'breaking';
   const hooks = [...wanted.hooks, ...dutyQuestions(profile, wanted.binary_name)];
-  const upgrade: UpgradeFacts = { ...wanted, hooks };
+  const preset = presetOf(profile, wanted.binary_name ?? '');
+  const upgrade = await withSourceRules(files, body, { ...wanted, hooks }, preset?.required_steps);
   const binary = profile.binaries.find(({ name }) => name === upgrade.binary_name);
   const artifactKind = binary?.artifact_kind ?? 'file';
   const configs = await readTemplates(files, profile, changes);
@@ -65,7 +67,7 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
     startApproval: trust.twoPersons || (needsSecondPerson && upgrade.fork !== undefined),
     configChanges: configs.changes,
     trust,
-    hazards: presetOf(profile, upgrade.binary_name ?? '')?.hazards ?? [],
+    hazards: preset?.hazards ?? [],
     problems: [
       ...problems,
       ...aliasProblems(body),

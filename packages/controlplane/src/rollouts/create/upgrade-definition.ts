@@ -27,6 +27,8 @@ export interface RolloutFiles {
 export interface UpgradeFacts extends NamedArtifacts {
   readonly binary_name: string | null;
   readonly target_version: string | null;
+  /** As in the manifest; absent if it has none. */
+  readonly upgrades_from?: readonly string[];
   readonly manifest_content_hash: string | null;
   readonly migration_type: MigrationType;
   readonly resync?: boolean | undefined;
@@ -138,6 +140,7 @@ async function upgradeOfManifest(
   const upgrade: UpgradeFacts = {
     binary_name: manifest.binary_name,
     target_version: manifest.target_version,
+    ...(manifest.upgrades_from && { upgrades_from: manifest.upgrades_from }),
     ...(manifest.artifacts
       ? firstOf(manifest.artifacts)
       : {

@@ -17,6 +17,7 @@ import { isAfterCursor, toPage } from '../../http/page-cursor.ts';
 import { reasonView, storedReason, storedReasons } from '../../http/reason-view.ts';
 import { timestamp, timestampOrNull } from '../../http/timestamps.ts';
 import type { ManifestReader } from '../../manifests/manifest-reader.ts';
+import { findDowngrades } from '../release/downgrades.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { storedBatchOrder } from '../store/batch-order-of.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
@@ -33,7 +34,7 @@ export interface RolloutFilter extends PageQuery {
 
 export interface RolloutReadSources {
   readonly chains: ChainLimits;
-  readonly manifests: Pick<ManifestReader, 'contentHash'>;
+  readonly manifests: Pick<ManifestReader, 'contentHash' | 'list'>;
 }
 
 /** One page of rollouts, newest first. */
@@ -69,6 +70,7 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
   const reported = storedReason(row.status_reason, row.status_reason_params);
   const stops = snapshot.nodes.some(({ phase }) => phase === 'ROLLBACKING') ? await overdueStops(db, id) : [];
   const why = await nameNodesIn(db, explainRollout(snapshot, reported, now.getTime()).reasons);
+  const versions = await loadSourceVersions(db, row);
   return {
     ...rolloutView(row),
     why: [...stops.map(({ nodeName }) => reason('stop_timed_out', { node: nodeName })), ...why].map(reasonView),
@@ -78,7 +80,8 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
     threshold_ignored: isForced({ snapshot, controls }),
     legal_controls: legalControls(snapshot, newer),
     manifest_drift: await manifestDrift(sources, row),
-    source_versions: await loadSourceVersions(db, row),
+    source_versions: versions,
+    ...(row.status === 'pending' && { downgrades: await findDowngrades(db, sources.manifests, row, versions) }),
     fork: await findForkProgress(db, row, snapshot, now),
   };
 }

@@ -1,5 +1,7 @@
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
+import { sourceRefusal } from '@hoodcloud/domain/release/upgrade-path';
 import type { Db } from '../../db/database.ts';
+import { releaseSpecOf } from '../release/release-spec.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { selectTargets } from '../targets/target-groups.ts';
 
@@ -22,5 +24,9 @@ export async function loadSourceVersions(db: Db, rollout: RolloutRow): Promise<s
           .where('rollout_id', '=', rollout.id)
           .where('status', '<>', 'skipped')
           .execute();
-  return rows.flatMap(({ version }) => version ?? []).sort((a, b) => compareVersions(a, b) ?? a.localeCompare(b));
+  const rules = releaseSpecOf(rollout).source_rules ?? [];
+  return rows
+    .flatMap(({ version }) => version ?? [])
+    .filter((version) => rules.every((rule) => sourceRefusal(version, rule) === null))
+    .sort((a, b) => compareVersions(a, b) ?? a.localeCompare(b));
 }

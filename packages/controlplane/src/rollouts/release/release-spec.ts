@@ -3,12 +3,15 @@ import { type WireArgsChange, wireArgsChange } from '@hoodcloud/contracts/files/
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import type { CheckpointMode } from '@hoodcloud/domain/plan/checkpoint-policy';
 import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
+import type { SourceRule } from '@hoodcloud/domain/release/upgrade-path';
 
 /**
  * What a manifest says beyond its single download, as `rollouts.release_spec` stores it. Edits and arguments are lists,
  * as on the wire, because `jsonb` does not keep the order of keys. Stored values outlive releases, so only add fields.
  */
 export interface ReleaseSpec {
+  /** What a node must run now, by the manifest or preset and by the request. */
+  readonly source_rules?: readonly SourceRule[];
   readonly layout?: ReleaseLayout;
   readonly checkpoint?: CheckpointMode;
   readonly downgrade_damages_data?: boolean;

@@ -14,7 +14,7 @@ import {
 } from '@hoodcloud/domain/release/target-artifact';
 import type { Db } from '../../db/database.ts';
 import type { PayloadCipher } from '../../db/payload-cipher.ts';
-import { countHostEdits } from '../release/release-spec.ts';
+import { countHostEdits, releaseSpecOf } from '../release/release-spec.ts';
 import { fieldsOf, type NamedArtifacts, targetArtifacts } from '../release/target-artifacts.ts';
 import { capabilitiesFor, loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
@@ -130,6 +130,7 @@ async function evaluateComponent(
       runtimeType: spec.binary_name === AGENT_BINARY_NAME ? null : (runtime?.runtime?.type ?? null),
       targetDigests: digest === null ? [] : [digest],
       editsOnHost,
+      sourceRules: releaseSpecOf(spec).source_rules ?? [],
       capabilities: (artifact && needed.get(artifact)) ?? [],
       platforms,
       targetConfigHashes: Object.fromEntries(

@@ -28,6 +28,7 @@ const SKIP_LABELS: Readonly<Record<string, string>> = {
   runtime_mismatch: 'with another runtime',
   no_artifact_for_platform: 'without an artifact for the platform',
   earlier_component_failed: 'with a failed earlier component',
+  source_version_mismatch: 'not on a required version',
   failed_this_version: 'failed this version before',
   crossed_with_earlier_release: 'crossed with the earlier release',
   skipped_by_operator: 'skipped by an operator',

@@ -1,7 +1,12 @@
 import { createInterface } from 'node:readline';
 import { printable } from '@hoodcloud/domain/text/printable';
-import type { CommandIo } from '../command/command-io.ts';
 import { UsageError } from '../core/cli-error.ts';
+import type { CommandIo } from './command-io.ts';
+
+/** Whether a person is there to answer. */
+export function canAsk({ context, format }: CommandIo): boolean {
+  return Boolean(context.terminal) && format === 'table';
+}
 
 /** The next line that the operator types; null at the end of the input, or if there is nobody to ask. */
 async function ask({ context, format }: CommandIo, question: string): Promise<string | null> {
