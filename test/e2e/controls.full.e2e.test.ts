@@ -166,6 +166,8 @@ describe.concurrent('controls sent through hoodctl', () => {
     const backups = join(scene.hostOf(failed).dataDir, '.upgrade-backup');
     renameSync(backups, `${backups}.away`);
     await orders.order(id, 'rollback');
+    // It pauses if the other node has yet to be rolled back.
+    if ((await stack.untilStatus(id, 'paused', 'failed')).status === 'paused') await orders.order(id, 'resume');
     await stack.untilStatus(id, 'failed');
     await orders.probe(id, named(failed));
     mkdirSync(backups, { recursive: true });

@@ -32,6 +32,8 @@ const COMMANDS: Readonly<Record<string, string>> = {
   cancelRollout: `rollout cancel ${ID}`,
   forceRollout: `rollout force ${ID}`,
   approveRollout: `rollout approve ${ID}`,
+  planRollback: `rollout rollback ${ID} --dry-run`,
+  planGroupRollback: `group rollback ${ID} --dry-run`,
   rollbackRollout: `rollout rollback ${ID}`,
   retryRolloutNode: `rollout retry ${ID} ${ID}`,
   skipRolloutNode: `rollout skip ${ID} ${ID}`,

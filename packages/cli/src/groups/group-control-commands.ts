@@ -5,10 +5,11 @@ import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { wholeNumber } from '../command/number-options.ts';
 import type { ExitCode } from '../core/exit-code.ts';
+import { addRollbackOptions, type RollbackFlags, reviewRollback } from '../rollouts/review-rollback.ts';
 import { renderGroup } from './group-text.ts';
 import { watchGroup } from './watch-group.ts';
 
-interface ControlFlags {
+interface ControlFlags extends RollbackFlags {
   readonly reason?: string;
   readonly dryRun?: boolean;
   readonly watch?: boolean;
@@ -23,7 +24,7 @@ const CONTROLS = {
   resume: 'continue; earlier failures no longer count',
   skip: 'skip a component; its upgrades in progress finish',
   cancel: 'stop permanently; upgrades in progress finish and later components do not start',
-  rollback: 'roll back every upgraded node, last component first or host by host',
+  rollback: 'roll back every upgraded node, last component first or host by host; --dry-run shows the plan',
 } as const;
 
 /** Adds one command per action. */
@@ -36,6 +37,7 @@ export function addGroupControlCommands(group: Command, act: Act): void {
       .option('--reason <text>', 'reason, recorded in the audit log')
       .option('--dry-run', 'check whether the action is allowed, without performing it')
       .option('--watch', 'watch the progress');
+    if (name === 'rollback') addRollbackOptions(command);
     if (name === 'skip') {
       command.option('--component <n>', 'zero-based index of the component (default: the current one)', wholeNumber);
     }
@@ -52,13 +54,10 @@ export function startGroup(io: CommandIo, id: string, watch: boolean): Promise<E
   return orderOf(io, 'start', id, { watch });
 }
 
-async function orderOf(
-  io: CommandIo,
-  control: string,
-  id: string,
-  { reason, dryRun, watch, component }: ControlFlags,
-): Promise<ExitCode | undefined> {
-  const body = { ...(reason && { reason }), ...(component !== undefined && { component_index: component }) };
+async function orderOf(io: CommandIo, control: string, id: string, flags: ControlFlags): Promise<ExitCode | undefined> {
+  const { reason, dryRun, watch, component } = flags;
+  const terms = control === 'rollback' ? await reviewRollback(io, PATHS.groupRollbackPlan(id), flags) : {};
+  const body = { ...terms, ...(reason && { reason }), ...(component !== undefined && { component_index: component }) };
   const api = await io.api();
   const group = await api.post<RolloutGroupDetail>(PATHS.groupControl(id, control), body, { dry_run: dryRun });
   if (dryRun) {

@@ -10,12 +10,13 @@ import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
+import { addRollbackOptions, type RollbackFlags, reviewRollback, rollbackTerms } from './review-rollback.ts';
 import { renderRollout } from './rollout-text.ts';
 
 const POLL_MS = 200;
 const MAX_POLLS = 25;
 
-interface ControlFlags {
+interface ControlFlags extends RollbackFlags {
   readonly reason?: string;
   readonly dryRun?: boolean;
   readonly watch?: boolean;
@@ -69,7 +70,7 @@ const CONTROLS: readonly ControlCommand[] = [
   {
     name: 'rollback',
     endpoint: 'rollback',
-    what: 'roll back every upgraded node to its previous version',
+    what: 'roll back every upgraded node to its previous version; --dry-run shows the plan',
     forNode: false,
     taken: (rollout) => rollout.direction === 'rollback' || says(rollout, 'rollback_draining'),
   },
@@ -90,6 +91,7 @@ export function addControlCommands(rollout: Command, act: Act): void {
       .argument('<id>', 'the rollout, or "latest"')
       .description(control.what);
     if (control.forNode) command.argument('<node>', 'the node, by name or id');
+    if (control.name === 'rollback' || control.name === 'retry') addRollbackOptions(command);
     command
       .option('--reason <text>', 'reason, recorded in the audit log')
       .option('--dry-run', 'check whether the action is allowed, without performing it')
@@ -102,14 +104,17 @@ async function order(
   io: CommandIo,
   control: ControlCommand,
   [given = '', node = '']: readonly string[],
-  { reason, dryRun, watch }: ControlFlags,
+  flags: ControlFlags,
 ): Promise<ExitCode | undefined> {
+  const { reason, dryRun, watch } = flags;
   const api = await io.api();
   const id = await resolveRolloutId(api, given);
   const path = control.forNode
     ? PATHS.rolloutNodeControl(id, await resolveRolloutNodeId(api, id, node), control.endpoint)
     : PATHS.rolloutControl(id, control.endpoint);
-  await api.post(path, reason ? { reason } : {}, { dry_run: dryRun });
+  const terms =
+    control.name === 'rollback' ? await reviewRollback(io, PATHS.rollbackPlan(id), flags) : rollbackTerms(flags);
+  await api.post(path, { ...terms, ...(reason && { reason }) }, { dry_run: dryRun });
   if (dryRun) {
     io.remark(`${control.name} is allowed now; nothing was changed.`);
     return undefined;

@@ -33,7 +33,10 @@ export function outcomeOf(rollout: RolloutView & { readonly in_flight_nodes?: nu
       return {
         exitCode: EXIT.needsPerson,
         sentence: `Paused.${why}`,
-        next: `${order('resume')}   (or cancel, rollback)`,
+        next:
+          rollout.status_reason?.code === 'rollback_failed'
+            ? `${order('logs')} NODE   (then retry, resume or cancel)`
+            : `${order('resume')}   (or cancel, rollback)`,
       };
     case 'running': {
       const approval = rollout.waiting?.reasons.find(({ code }) => asksForApproval(code));

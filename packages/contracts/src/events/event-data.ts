@@ -13,6 +13,10 @@ import { INCIDENT_EVENT_DATA } from './incident-event-data.ts';
 import { UPCOMING_EVENT_DATA } from './upcoming-event-data.ts';
 import { UPLOAD_EVENT_DATA } from './upload-event-data.ts';
 
+const rollbackTerms = {
+  acknowledge_state_risk: z.boolean().optional().describe('Whether a rollback accepted the risk to the chain data.'),
+  keep_data: z.boolean().optional().describe('Whether a rollback was told not to restore checkpoints.'),
+};
 const count = z.number().int().nonnegative();
 const phase = z.enum(UPGRADE_PHASES);
 const nothing = z.object({});
@@ -98,6 +102,7 @@ export const EVENT_DATA = {
     skipped_nodes: count.describe('The number of nodes that the rollout skipped.'),
   }),
   rollout_control_ordered: z.object({
+    ...rollbackTerms,
     control: z.enum(ROLLOUT_CONTROLS).describe('The control that was requested.'),
     reason: z
       .string()
@@ -133,6 +138,7 @@ export const EVENT_DATA = {
   group_rollback_initiated: groupStatusChange,
   group_rolled_back: groupStatusChange,
   group_control_ordered: z.object({
+    ...rollbackTerms,
     control: z.enum(ROLLOUT_GROUP_CONTROLS).describe('The control that was requested.'),
     component_index: z.number().int().nullable().describe('The component that it applies to; null if it names none.'),
     reason: z.string().nullable().describe('The reason that the operator gave; null if there was none.'),

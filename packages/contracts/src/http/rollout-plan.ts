@@ -140,7 +140,7 @@ const planScheduleSchema = z
 export type PlanScheduleView = z.infer<typeof planScheduleSchema>;
 
 /** A hook: a command that the upgrade runs on each host. */
-const planHookSchema = z
+export const planHookSchema = z
   .object({
     name: z.string().describe('The name of the hook or duty.'),
     at: z

@@ -25,6 +25,8 @@ const NEEDED: Readonly<Record<Scope, readonly string[]>> = {
     'listUploads',
     'getUpload',
     'planRollout',
+    'planRollback',
+    'planGroupRollback',
     'listRolloutPlans',
     'getRolloutPlan',
     'listRolloutGroups',

@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import type { PlanHookView, RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { estimateRollout } from '@hoodcloud/domain/plan/plan-estimate';
 import { rollbackTier } from '@hoodcloud/domain/release/rollback-tier';
 import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
+import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Db } from '../db/database.ts';
 import { reasonView } from '../http/reason-view.ts';
 import { powerShares } from '../rollouts/create/power-shares.ts';
@@ -89,22 +90,7 @@ export async function planView(
     rollback_tier: rollbackTier(upgrade.migration_type).tier,
     manifest_content_hash: upgrade.manifest_content_hash,
     config_paths: [...draft.configChanges, ...(releaseSpecOf(upgrade).config_edits ?? [])].map(({ path }) => path),
-    hooks: upgrade.hooks.map(({ name, at, command, timeoutMs, undo, askAgain, acceptedExitCodes, beacon }) => ({
-      name,
-      at,
-      command: [...command],
-      timeout_ms: timeoutMs,
-      undo: undo === null ? null : [...undo],
-      ...(acceptedExitCodes && { accepted_exit_codes: [...acceptedExitCodes] }),
-      ...(askAgain && { ask_again: { exit_codes: [...askAgain.exitCodes], longest_wait_ms: askAgain.longestWaitMs } }),
-      ...(beacon && {
-        beacon: {
-          margin_ms: beacon.marginMs,
-          sync_committee: beacon.syncCommittee,
-          then_proceed: askAgain?.thenProceed ?? false,
-        },
-      }),
-    })),
+    hooks: upgrade.hooks.map(hookView),
     config_diffs: withHostDiffs(diffs, hosts.diffs),
     host_checks: hosts.view,
     artifact_checks: checks,
@@ -122,6 +108,26 @@ export async function planView(
   };
   const warnings = await planWarnings(db, prepared, view, id === undefined);
   return { ...view, warnings: [...(await checkpointWarnings(db, sources, prepared)), ...warnings] };
+}
+
+export function hookView(hook: VendorHook): PlanHookView {
+  const { name, at, command, timeoutMs, undo, askAgain, acceptedExitCodes, beacon } = hook;
+  return {
+    name,
+    at,
+    command: [...command],
+    timeout_ms: timeoutMs,
+    undo: undo === null ? null : [...undo],
+    ...(acceptedExitCodes && { accepted_exit_codes: [...acceptedExitCodes] }),
+    ...(askAgain && { ask_again: { exit_codes: [...askAgain.exitCodes], longest_wait_ms: askAgain.longestWaitMs } }),
+    ...(beacon && {
+      beacon: {
+        margin_ms: beacon.marginMs,
+        sync_committee: beacon.syncCommittee,
+        then_proceed: askAgain?.thenProceed ?? false,
+      },
+    }),
+  };
 }
 
 async function estimateOf(

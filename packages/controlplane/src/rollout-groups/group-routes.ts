@@ -1,5 +1,10 @@
 import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
 import {
+  rollbackPlanQuerySchema,
+  rollbackPlanSchema,
+  rollbackRequestSchema,
+} from '@hoodcloud/contracts/http/rollback-plan';
+import {
   createRolloutGroupSchema,
   type RolloutGroupDetail,
   rolloutGroupDetailSchema,
@@ -18,6 +23,7 @@ import { conditionalMutationSchema, mutate, mutationSchema } from '../http/mutat
 import { notFound } from '../http/problem-error.ts';
 import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
+import { planRollback } from '../plans/rollback-plan.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { createGroup, planGroup } from './create-group.ts';
 import { GROUP_CONTROL_DESCRIPTIONS } from './group-control-descriptions.ts';
@@ -41,6 +47,7 @@ export function groupRoutes(parts: GroupRouteParts): (api: FastifyInstance) => v
   return (api) => {
     addCreation(api, parts);
     addReads(api, parts);
+    addRollbackPlan(api, parts);
     addControls(api, parts);
   };
 }
@@ -137,6 +144,30 @@ function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
   );
 }
 
+function addRollbackPlan(api: FastifyInstance, { db, sources }: GroupRouteParts): void {
+  typedRoutes(api).get(
+    '/rollout-groups/:id/rollback-plan',
+    {
+      ...needs('read'),
+      schema: {
+        operationId: 'planGroupRollback',
+        summary: 'Preview the rollback of a group',
+        description:
+          'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
+          'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
+        tags,
+        params: idParamsSchema,
+        querystring: rollbackPlanQuerySchema,
+        response: { 200: rollbackPlanSchema },
+      },
+    },
+    async ({ params, query }) => {
+      if (!(await groupExists(db, params.id))) throw notFound('rollout_group', params.id);
+      return planRollback(db, sources.targets.chains, { group_id: params.id }, query.keep_data);
+    },
+  );
+}
+
 function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
   const routes = typedRoutes(api);
   const answers = {
@@ -153,12 +184,17 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
         schema: {
           operationId: `${kind}RolloutGroup`,
           ...GROUP_CONTROL_DESCRIPTIONS[kind],
-          body: controlRequestSchema,
+          body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
           ...answers,
         },
       },
       (request, reply) =>
-        order(parts, request, reply, { groupId: request.params.id, kind, reason: request.body.reason }),
+        order(parts, request, reply, {
+          groupId: request.params.id,
+          kind,
+          reason: request.body.reason,
+          terms: request.body,
+        }),
     );
   }
   routes.post(

@@ -1,15 +1,18 @@
+import type { RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
 import { groupControlVerdict, skippableComponent } from '@hoodcloud/domain/group/group-control-verdict';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { RolloutGroupControlKind } from '@hoodcloud/domain/state/rollout-group-control';
 import type { Db } from '../db/database.ts';
 import { databaseNow } from '../db/database-clock.ts';
 import { appendEvent } from '../events/append-event.ts';
+import { acceptRollbackRisk } from '../rollouts/control/rollback-nodes.ts';
+import { lockRollout } from '../rollouts/store/rollout-row.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { type GroupSignal, wakeGroup } from '../temporal/temporal-outbox.ts';
 import { GroupControlRefusedError } from './group-errors.ts';
 import { type GroupRow, lockGroup } from './group-row.ts';
 import { transitionGroup, turnGroupRound } from './group-transition.ts';
-import { loadGroupSnapshot } from './load-group-snapshot.ts';
+import { componentRollouts, loadGroupSnapshot } from './load-group-snapshot.ts';
 import { queueComponents } from './queued-components.ts';
 import { refuseGroupWithoutTargets } from './start-group.ts';
 
@@ -20,6 +23,8 @@ export interface GroupControlCall {
   readonly componentIndex?: number | undefined;
   readonly actor: string;
   readonly reason?: string | undefined;
+  /** For `rollback`. */
+  readonly terms?: RollbackRequest;
 }
 
 /** The signal for each control; `wake` where the specification defines none. */
@@ -49,6 +54,11 @@ export async function requestGroupControl(tx: Db, sources: TargetSources, order:
     await refuseGroupWithoutTargets(tx, sources, group, now);
     if (group.stage || group.host_by_host) await queueComponents(tx, sources, group);
   }
+  if (order.kind === 'rollback') {
+    const rollouts = [...(await componentRollouts(tx, group.id))].sort(([a], [b]) => a - b);
+    for (const [, { id }] of rollouts)
+      await acceptRollbackRisk(tx, sources.chains, await lockRollout(tx, id), order.terms);
+  }
   const componentIndex = order.kind === 'skip' ? (order.componentIndex ?? skippableComponent(snapshot)) : null;
   await storeGroupControl(tx, { ...order, componentIndex });
   await applyAtOnce(tx, order, group);
@@ -63,6 +73,8 @@ export interface StoredGroupControl {
   readonly componentIndex: number | null;
   readonly actor: string;
   readonly reason?: string | undefined;
+  /** For `rollback`. */
+  readonly terms?: RollbackRequest;
 }
 
 /** Stores a control with its event. @returns false when the id is stored already */
@@ -88,7 +100,12 @@ export async function storeGroupControl(tx: Db, control: StoredGroupControl): Pr
     subjectType: 'rollout_group',
     subjectId: control.groupId,
     actor: control.actor,
-    data: { control: control.kind, component_index: control.componentIndex, reason: control.reason ?? null },
+    data: {
+      ...control.terms,
+      control: control.kind,
+      component_index: control.componentIndex,
+      reason: control.reason ?? null,
+    },
   });
   return true;
 }

@@ -194,4 +194,23 @@ describe('rollback', () => {
     const incidents = await lab.db.selectFrom('incidents').selectAll().where('rollout_id', '=', rolloutId).execute();
     expect(incidents).toMatchObject([{ category: 'upgrade_rollback_failed', severity: 'critical', node_id: bad }]);
   });
+
+  it('pauses at its first failure, lets that node be retried, and continues after a resume', async () => {
+    const { rolloutId, nodes } = await lab.scene(2, { batch_size: 1 });
+    const rows = () => Promise.all(nodes.map((node) => lab.row(rolloutId, node)));
+    await lab.start(rolloutId);
+    await lab.until(rolloutId, 'completed');
+    lab.script.agent = () => ({ outcome: 'rolled_back', error: 'it exited' });
+    await lab.order(rolloutId, 'rollback');
+    expect(await lab.until(rolloutId, 'paused', 'failed')).toMatchObject({ status_reason: 'rollback_failed' });
+    expect((await rows()).map(({ status }) => status).sort()).toEqual(['failed', 'succeeded']);
+    const { node_id: failed = '', error_message } = (await rows()).find(({ status }) => status === 'failed') ?? {};
+    expect(error_message).toBe('The previous version could not be restored: it exited');
+    lab.script = {};
+    await lab.retry(rolloutId, failed);
+    await lab.waitFor('the retry', async () => (await lab.row(rolloutId, failed)).status === 'rolled_back');
+    expect((await lab.rollout(rolloutId)).status).toBe('paused');
+    await lab.order(rolloutId, 'resume');
+    await lab.until(rolloutId, 'rolled_back');
+  });
 });

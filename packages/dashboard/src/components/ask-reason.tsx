@@ -1,12 +1,19 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { Alert, Button, Group, Modal, Stack, Text, Textarea } from '@mantine/core';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { type FormEvent, type ReactNode, useState } from 'react';
 import { type ApiClient, ApiError, type Seen } from '../api/api-client.ts';
 import { useLive } from '../live/live.tsx';
 import { useIdentity } from '../session/identity.tsx';
 import { useSession } from '../session/session.tsx';
-import { type Answers, isWide, type QuestionField, QuestionFields, useAnswers } from './question-fields.tsx';
+import {
+  type Answering,
+  type Answers,
+  isWide,
+  type QuestionField,
+  QuestionFields,
+  useAnswers,
+} from './question-fields.tsx';
 
 /** HTTP 412: the resource changed after the user last saw it. */
 const CHANGED = 412;
@@ -18,6 +25,8 @@ interface Dialog {
   readonly consequence: string;
   readonly button: string;
   readonly grave: boolean;
+  /** A plan to review first. Its own inputs add answers. */
+  readonly details?: (answering: Answering) => ReactNode;
   /** Inputs to show above the reason. */
   readonly fields?: readonly QuestionField[];
   /** The API records no reason for this action, so none is asked for. */
@@ -57,7 +66,7 @@ export function AskReason({ question, onClose }: { readonly question: Question |
       onClose={onClose}
       centered
       lockScroll={false}
-      size={isWide(question?.fields ?? []) ? 'lg' : 'md'}
+      size={question?.details || isWide(question?.fields ?? []) ? 'lg' : 'md'}
       classNames={{ inner: 'question-frame' }}
     >
       <Modal.Overlay />
@@ -106,6 +115,7 @@ function Form({ question, onClose }: { readonly question: Question; readonly onC
       <Stack>
         <Modal.Title fw={700}>{question.title}</Modal.Title>
         <Text>{question.consequence}</Text>
+        {question.details?.({ answers, answer })}
         <QuestionFields fields={fields} answers={answers} answer={answer} />
         {!withoutReason && (
           <Textarea

@@ -21,7 +21,7 @@ export interface QuestionField {
 /** The value of each input, by its name. */
 export type Answers = Readonly<Record<string, string>>;
 
-interface Answering {
+export interface Answering {
   readonly answers: Answers;
   readonly answer: (name: string, value: string) => void;
 }

@@ -4,6 +4,7 @@ import { Group } from '@mantine/core';
 import type { Question } from '../components/ask-reason.tsx';
 import { ControlButton } from '../components/control-button.tsx';
 import type { Answers } from '../components/question-fields.tsx';
+import { rollbackReview } from '../rollout/rollback-review.tsx';
 import { useSession } from '../session/session.tsx';
 import { GROUP_CONTROL_WORDS } from './group-control-words.ts';
 
@@ -24,6 +25,7 @@ export function GroupControls({ group }: { readonly group: RolloutGroupDetail })
           button,
           grave: kind !== 'pause' && kind !== 'stage',
           ...(kind === 'skip' && skipChoice(group)),
+          ...(kind === 'rollback' && rollbackReview(PATHS.groupRollbackPlan(group.id))),
           path: PATHS.groupControl(group.id, kind),
           seen: api.seenAt(PATHS.group(group.id)),
         });

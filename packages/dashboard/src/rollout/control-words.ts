@@ -32,10 +32,20 @@ export const STAGE_AGAIN: ControlWords = {
 export function wordsOf(kind: RolloutControlKind, rollout: RolloutDetail): ControlWords {
   if (kind === 'approve_canary' && rollout.why.some(({ code }) => code === 'start_approval_needed'))
     return START_APPROVAL;
+  if (rollout.direction === 'rollback') return { ...CONTROL_WORDS[kind], ...ROLLBACK_WORDS[kind] };
   const hasNodesToSwap = rollout.status === 'pending' || rollout.pending_nodes > 0;
   const isArmedFork = rollout.fork !== null && rollout.activation !== 'rollout' && hasNodesToSwap;
   return { ...CONTROL_WORDS[kind], ...(isArmedFork && ARMED_FORK_WORDS[kind]) };
 }
+
+const ROLLBACK_WORDS: Partial<Record<RolloutControlKind, Partial<ControlWords>>> = {
+  resume: {
+    consequence: ({ succeeded_nodes }) =>
+      `The rollback continues with ${nodes(succeeded_nodes)}, and pauses again at the next failure.`,
+    grave: true,
+  },
+  force: { consequence: () => 'The rollback continues on every node regardless of failures. This cannot be undone.' },
+};
 
 const atHeight = ({ start_at_height: height }: RolloutDetail) => `at height ${height?.toLocaleString('en')}`;
 

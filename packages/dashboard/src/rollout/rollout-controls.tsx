@@ -5,6 +5,7 @@ import { Group } from '@mantine/core';
 import { ControlButton } from '../components/control-button.tsx';
 import { useSession } from '../session/session.tsx';
 import { wordsOf } from './control-words.ts';
+import { rollbackReview } from './rollback-review.tsx';
 
 /** The actions that a rollout currently allows. Per-node actions are in the node's row. */
 export function RolloutControls({
@@ -32,6 +33,7 @@ export function RolloutControls({
       consequence: consequence(rollout),
       button,
       grave,
+      ...(kind === 'rollback' && rollbackReview(PATHS.rollbackPlan(rollout.id))),
       path: PATHS.rolloutControl(rollout.id, endpoint),
       seen: api.seenAt(PATHS.rollout(rollout.id)),
     };

@@ -43,6 +43,7 @@ export const CONTROL_DESCRIPTIONS = {
     summary: 'Roll back a rollout',
     description:
       'Returns the upgraded nodes to their previous version, reopening the rollout if it has finished. ' +
+      'Pauses at the first failure. Needs `acknowledge_state_risk` if the rollback plan says so. ' +
       'Rejected if there is nothing to roll back or a newer rollout has since changed those nodes. To roll ' +
       'back a component of a group, roll back the group.',
   },

@@ -1,5 +1,10 @@
 import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
 import {
+  rollbackPlanQuerySchema,
+  rollbackPlanSchema,
+  rollbackRequestSchema,
+} from '@hoodcloud/contracts/http/rollback-plan';
+import {
   rolloutBatchesSchema,
   rolloutNodeListQuerySchema,
   rolloutNodeLogsSchema,
@@ -22,6 +27,7 @@ import { conditionalMutationSchema, mutate, mutationSchema } from '../../http/mu
 import { notFound } from '../../http/problem-error.ts';
 import { needs } from '../../http/route-scope.ts';
 import { typedRoutes } from '../../http/typed-routes.ts';
+import { planRollback } from '../../plans/rollback-plan.ts';
 import { planRollout } from '../../plans/rollout-plan.ts';
 import { type ControlCall, requestControl } from '../../rollouts/control/request-control.ts';
 import { createRollout } from '../../rollouts/create/create-rollout.ts';
@@ -63,6 +69,7 @@ export function rolloutRoutes(parts: RolloutRouteParts): (api: FastifyInstance) 
   return (api) => {
     addCreation(api, parts);
     addReads(api, parts);
+    addRollbackPlan(api, parts);
     addControls(api, parts);
     addNodeRoutes(api, parts);
     addHistoryRoutes(api, parts.db);
@@ -163,6 +170,30 @@ function addReads(api: FastifyInstance, { db, reads }: RolloutRouteParts): void 
   );
 }
 
+function addRollbackPlan(api: FastifyInstance, { db, sources }: RolloutRouteParts): void {
+  typedRoutes(api).get(
+    '/rollouts/:id/rollback-plan',
+    {
+      ...needs('read'),
+      schema: {
+        operationId: 'planRollback',
+        summary: 'Preview the rollback of a rollout',
+        description:
+          'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
+          'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
+        tags,
+        params: idParamsSchema,
+        querystring: rollbackPlanQuerySchema,
+        response: { 200: rollbackPlanSchema },
+      },
+    },
+    async ({ params, query }) => {
+      await requireRollout(db, params.id);
+      return planRollback(db, sources.targets.chains, { id: params.id }, query.keep_data);
+    },
+  );
+}
+
 function addControls(api: FastifyInstance, parts: RolloutRouteParts): void {
   const routes = typedRoutes(api);
   for (const [path, kind] of Object.entries(CONTROLS)) {
@@ -176,7 +207,7 @@ function addControls(api: FastifyInstance, parts: RolloutRouteParts): void {
           tags,
           params: idParamsSchema,
           ...conditionalMutationSchema,
-          body: controlRequestSchema,
+          body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
           response: { 200: rolloutDetailSchema },
         },
       },
@@ -185,6 +216,7 @@ function addControls(api: FastifyInstance, parts: RolloutRouteParts): void {
           rolloutId: request.params.id,
           kind,
           reason: request.body.reason,
+          terms: request.body,
         }),
     );
   }
@@ -268,7 +300,7 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
           tags,
           params: rolloutNodeParamsSchema,
           ...conditionalMutationSchema,
-          body: controlRequestSchema,
+          body: kind === 'retry' ? rollbackRequestSchema : controlRequestSchema,
           response: { 200: rolloutDetailSchema },
         },
       },
@@ -278,6 +310,7 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
           kind,
           nodeId: request.params.nodeId,
           reason: request.body.reason,
+          terms: request.body,
         }),
     );
   }

@@ -18,6 +18,7 @@ import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/
 import { type AttemptEnd, type AttemptEvidence, type CommandEvidence, evaluateAttemptEnd } from './attempt-end.ts';
 import { priorState } from './node-upgrade-steps.ts';
 import { takeResults } from './take-results.ts';
+import { whatRuns } from './what-runs.ts';
 
 const ACTOR = 'system:rollout';
 
@@ -48,7 +49,7 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
     reason: end.reason,
     actor: ACTOR,
     facts: {
-      error_message: messageOf(end.reason),
+      error_message: failureMessage(row, end.reason),
       error_code: end.errorCode ?? (await errorCode(tx, ref)),
       log_tail: json(await failureLog(tx, ref)),
     },
@@ -61,8 +62,16 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
     to: end.nodeState === 'prior' ? await priorState(tx, ref.nodeId) : end.nodeState,
   });
   if (end.undone && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
-  if (end.incident) await raiseIncident(tx, ref, rollout, end, end.incident);
+  if (end.incident) await raiseIncident(tx, ref, { rollout, row }, end, end.incident);
   await wakeRollout(tx, ref.rolloutId);
+}
+
+/** Some reasons speak of an upgrade. For a failed rollback, they would say that the node was rolled back. */
+function failureMessage({ attempt_direction: direction }: RolloutNodeRow, why: Reason): string {
+  const speaksOfUpgrade = ['upgrade_rolled_back', 'upgrade_untouched', 'failed_rollback'].includes(why.code);
+  return direction === 'rollback' && speaksOfUpgrade
+    ? `The previous version could not be restored: ${why.params.error}`
+    : messageOf(why);
 }
 
 export async function loadEvidence(
@@ -135,7 +144,7 @@ export async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: Ro
 async function raiseIncident(
   tx: Db,
   ref: AttemptRef,
-  rollout: RolloutRow,
+  { rollout, row }: { readonly rollout: RolloutRow; readonly row: RolloutNodeRow },
   end: AttemptEnd,
   category: 'upgrade_failed' | 'upgrade_rollback_failed',
 ): Promise<void> {
@@ -148,13 +157,18 @@ async function raiseIncident(
     category === 'upgrade_failed' && messageOf(end.reason).includes(ROLLBACK_WAITS_FOR_DISK)
       ? '(Free some space on the host, or make its file system writable. This incident then resolves by itself.)'
       : 'No further automatic action is taken: log in to the host and investigate.';
+  const last =
+    (await findCommand(tx, ref, 'COMPENSATE')) ??
+    (await findCommand(tx, ref, 'CONFIRM')) ??
+    (await findCommand(tx, ref, 'UPGRADE'));
+  const runs = whatRuns(rollout.target_version, row, resultOf(last) ?? null);
   await openIncident(tx, {
     category,
     severity: 'critical',
     nodeId: ref.nodeId,
     rolloutId: ref.rolloutId,
     dedupeKey: attemptIdOf(ref),
-    summary: `${what}. ${messageOf(end.reason)} ${next}`,
+    summary: `${what}. ${runs} ${failureMessage(row, end.reason)} ${next}`,
     recoveryPlan: rollout.recovery_plan,
     reason: end.reason,
     actor: ACTOR,

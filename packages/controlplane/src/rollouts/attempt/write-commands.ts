@@ -1,3 +1,4 @@
+import { DataRestore } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { DEFAULT_CHECKPOINT_MS } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { type AgentOperation, attemptId } from '@hoodcloud/domain/state/agent-operation';
@@ -16,6 +17,12 @@ import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../release
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
 import { loadForksOfNodes } from '../snapshot/load-fork-positions.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
+
+const RESTORE_ON_WIRE = {
+  required: DataRestore.REQUIRED,
+  if_possible: DataRestore.IF_POSSIBLE,
+  never: DataRestore.NEVER,
+} as const;
 
 export interface NodeStepSources {
   readonly chains: ChainFiles;
@@ -54,6 +61,8 @@ export async function writeCommands(
     const attempt = attemptId(rollout.id, nodeId, row.attempt_count);
     const payload = upgradePayload({
       attemptId: attempt,
+      ...(row.attempt_direction === 'rollback' &&
+        row.rollback_restore !== null && { restoreData: RESTORE_ON_WIRE[row.rollback_restore] }),
       operation,
       rollout,
       row,

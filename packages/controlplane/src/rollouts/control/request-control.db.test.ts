@@ -56,7 +56,7 @@ async function rolloutIn(status: RolloutStatus): Promise<string> {
 type ControlAnswer = Answer<Partial<Omit<RolloutDetail, 'status'> & Omit<Problem, 'status'>>>;
 
 function order(kind: RolloutControlKind, id: string, query = ''): Promise<ControlAnswer> {
-  const body = { reason: 'because' };
+  const body = { reason: 'because', ...(kind === 'rollback' && { acknowledge_state_risk: true }) };
   if (kind === 'retry') return api.call('POST', `/rollouts/${id}/nodes/${nodes.failed}/retry${query}`, body);
   if (kind === 'skip') return api.call('POST', `/rollouts/${id}/nodes/${nodes.waiting}/skip${query}`, body);
   return api.call('POST', `/rollouts/${id}/${kind === 'approve_canary' ? 'approve' : kind}${query}`, body);

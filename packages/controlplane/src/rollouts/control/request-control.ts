@@ -1,3 +1,4 @@
+import type { RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { controlFacts, controlVerdict } from '@hoodcloud/domain/rollout/decide/control-verdict';
 import { startApprovalDue } from '@hoodcloud/domain/rollout/gates/trust';
@@ -20,6 +21,7 @@ import { stageAgain } from '../store/stage-again.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { refuseWithoutTargets } from '../targets/start-targets.ts';
 import { requestRetry, skipNode } from './request-node-control.ts';
+import { acceptRollbackRisk } from './rollback-nodes.ts';
 
 export interface ControlCall {
   readonly rolloutId: string;
@@ -28,6 +30,8 @@ export interface ControlCall {
   readonly nodeId?: string;
   readonly actor: string;
   readonly reason?: string | undefined;
+  /** For `rollback`, and for a `retry` in one. */
+  readonly terms?: RollbackRequest;
 }
 
 /** A control that a group sends to one of its components. */
@@ -85,6 +89,9 @@ export async function requestControl(tx: Db, sources: RolloutSources, order: Con
     if (needed) await refuseSamePerson(tx, rollout, order.actor);
   }
   if (order.kind === 'start') await refuseWithoutTargets(tx, sources.targets, rollout, now);
+  if (order.kind === 'rollback' || (order.kind === 'retry' && rollout.direction === 'rollback')) {
+    await acceptRollbackRisk(tx, sources.targets.chains, rollout, order.terms, order.nodeId);
+  }
   await storeControl(tx, order, snapshot);
   await applyAtOnce(tx, sources.targets, order, rollout);
   await wakeRollout(tx, rollout.id, SIGNALS[order.kind]);
@@ -114,7 +121,7 @@ async function storeControl(tx: Db, order: ControlCall, snapshot: RolloutSnapsho
     rolloutId: order.rolloutId,
     nodeId: order.nodeId ?? null,
     actor: order.actor,
-    data: { control: order.kind, reason: order.reason ?? null },
+    data: { ...order.terms, control: order.kind, reason: order.reason ?? null },
   });
 }
 

@@ -1,6 +1,8 @@
+import type { DataRestore } from '@hoodcloud/domain/release/rollback-risk';
 import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
+import { CHANGED_BY } from './newer-rollouts.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
 /**
@@ -17,14 +19,22 @@ export async function requestRollbacks(
     update rollout_nodes as mine
        set requested_attempt = attempt_count + 1, attempt_direction = 'rollback', offered_at = null, updated_at = now()
      where rollout_id = ${rollout.id} and status = 'succeeded' and attempt_direction = any(${directions}::text[])
-       and not exists (select 1 from rollout_nodes newer join rollouts r on r.id = newer.rollout_id
-                        where newer.node_id = mine.node_id and newer.attempt_count > 0
-                          and r.binary_name = ${rollout.binary_name} and newer.started_at > mine.ended_at
-                          and newer.rollout_id <> mine.rollout_id)
+       and ${CHANGED_BY} is null
        and not exists (select 1 from rollouts r join rollout_nodes later on later.rollout_id = r.id
                         where r.group_id = ${rollout.group_id} and r.component_index > ${rollout.component_index}
                           and r.leader_id is null and r.direction = 'rollback' and later.node_id = mine.node_id
                           and (later.status in ('succeeded', 'in_progress', 'validating')
                                or later.status_reason = 'outcome_unknown'
                                or (later.status = 'failed' and later.status_reason = 'agent_offline')))`.execute(tx);
+}
+
+/** Records, by row id, whether the next rollback attempt restores the node's checkpoint. */
+export async function writeRestores(
+  tx: Db,
+  rows: readonly { readonly id: string; readonly restore: DataRestore }[],
+): Promise<void> {
+  await sql`
+    update rollout_nodes r set rollback_restore = given.restore
+      from unnest(${rows.map(({ id }) => id)}::uuid[], ${rows.map(({ restore }) => restore)}::text[]) given (id, restore)
+     where r.id = given.id`.execute(tx);
 }

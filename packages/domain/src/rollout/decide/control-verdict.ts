@@ -99,7 +99,10 @@ function rollback({ checkStalled, succeededNodes, newerRolloutId, status, direct
   if (succeededNodes === 0 && !checkStalled)
     return refuse('nothing_to_roll_back', 'No node of the rollout has succeeded.');
   if (newerRolloutId === null) return LEGAL;
-  return refuse('newer_rollout', `Rollout ${newerRolloutId} has since changed nodes of this one: roll that one back.`);
+  return refuse(
+    'newer_rollout',
+    `Rollout ${newerRolloutId} has since changed nodes of this one: roll that one back, or cancel it if it upgraded none.`,
+  );
 }
 
 /** The additional checks for retrying a skipped node; null when they pass. */

@@ -1,0 +1,117 @@
+import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
+import { namesText } from '@hoodcloud/contracts/http/plan-text';
+import type { RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
+import { type RollbackRisk, rollbackRisk } from '@hoodcloud/domain/release/rollback-risk';
+import { rollbackOrder } from '@hoodcloud/domain/rollout/decide/decide-rollback';
+import { attemptId } from '@hoodcloud/domain/state/agent-operation';
+import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
+import { sql } from 'kysely';
+import type { Db } from '../../db/database.ts';
+import { databaseNow } from '../../db/database-clock.ts';
+import { isOnline } from '../../nodes/liveness.ts';
+import { checkpointPolicyOf } from '../release/rollout-checkpoints.ts';
+import type { ChainFiles } from '../snapshot/chain-facts.ts';
+import { CHANGED_BY } from '../store/newer-rollouts.ts';
+import { writeRestores } from '../store/request-rollbacks.ts';
+import { ControlRefusedError } from '../store/rollout-errors.ts';
+import type { RolloutRow } from '../store/rollout-row.ts';
+
+interface NodeRow {
+  readonly id: string;
+  readonly nodeId: string;
+  readonly name: string;
+  readonly status: NodeUpgradeStatus;
+  readonly attempts: number;
+  readonly durationMs: number | null;
+  readonly previousVersion: string | null;
+  readonly capabilities: readonly string[];
+  readonly lastHeartbeatAt: Date | null;
+  readonly checkpoints: readonly CheckpointView[] | null;
+  /** A newer rollout that keeps the node from being rolled back. */
+  readonly changedBy: string | null;
+}
+
+/** A node that has a rollout's release, or may soon have it. */
+export interface RollbackNode extends NodeRow, RollbackRisk {
+  readonly online: boolean;
+}
+
+/** The nodes that a rollback concerns, in its order. */
+export async function loadRollbackNodes(
+  db: Db,
+  chains: ChainFiles,
+  rollout: RolloutRow,
+  keepData = false,
+): Promise<RollbackNode[]> {
+  const { rows } = await sql<NodeRow>`
+    select mine.id, mine.node_id as "nodeId", n.name, mine.status, mine.attempt_count as attempts,
+           mine.duration_ms as "durationMs", mine.previous_version as "previousVersion",
+           n.agent_capabilities as capabilities, n.last_heartbeat_at as "lastHeartbeatAt", own.checkpoints,
+           ${CHANGED_BY} as "changedBy"
+      from rollout_nodes mine join nodes n on n.id = mine.node_id
+      left join node_components own on own.node_id = n.id and own.binary_name = ${rollout.binary_name}
+     where mine.rollout_id = ${rollout.id}
+       and (mine.status in ('succeeded', 'in_progress', 'validating') or mine.status_reason = 'outcome_unknown'
+            or (mine.status = 'failed' and mine.attempt_direction = 'rollback'))`.execute(db);
+  const preset = (await chains.preset?.(rollout.chain_profile_id, rollout.binary_name)) ?? null;
+  const now = new Date(await databaseNow(db));
+  return rows
+    .map((row) => ({
+      ...row,
+      online: isOnline(row.lastHeartbeatAt, now),
+      ...rollbackRisk({
+        migrationType: rollout.migration_type,
+        damagesData: Boolean(checkpointPolicyOf(rollout, preset, row.previousVersion)?.damageStatedBy),
+        checkpointAt: checkpointOf(rollout, row, now)?.taken_at ?? null,
+        keepData,
+      }),
+    }))
+    .sort((a, b) => Number(b.online) - Number(a.online) || rollbackOrder(a, b));
+}
+
+function checkpointOf(
+  { id }: RolloutRow,
+  { nodeId, attempts, status, checkpoints }: NodeRow,
+  now: Date,
+): CheckpointView | undefined {
+  const all = Array.from({ length: attempts }, (_, index) => attemptId(id, nodeId, index + 1));
+  // After a failed rollback, the upgrade is no longer the latest attempt.
+  const upgrades = status === 'failed' ? all : all.slice(-1);
+  return checkpoints?.find(({ attempt_id, expires_at }) => upgrades.includes(attempt_id) && new Date(expires_at) > now);
+}
+
+/** Whether a request for the whole rollout covers the node. One whose rollback has failed needs a retry. */
+export function isCovered({ changedBy, status }: RollbackNode): boolean {
+  return changedBy === null && status !== 'failed';
+}
+
+/**
+ * Checks a rollback against the risk to each node's data, and records what was accepted.
+ * @param nodeId the node whose rollback is retried; omitted for the whole rollout
+ * @throws ControlRefusedError while a risk is not acknowledged
+ */
+export async function acceptRollbackRisk(
+  tx: Db,
+  chains: ChainFiles,
+  rollout: RolloutRow,
+  { acknowledge_state_risk: acknowledged, keep_data: keepData }: RollbackRequest = {},
+  nodeId?: string,
+): Promise<void> {
+  // A plain retry repeats what was accepted before.
+  if (nodeId !== undefined && !acknowledged && !keepData) return;
+  const all = await loadRollbackNodes(tx, chains, rollout, keepData);
+  const nodes = all.filter((node) => (nodeId === undefined ? isCovered(node) : node.nodeId === nodeId));
+  const risky = nodes.filter(({ needsAcknowledgement }) => needsAcknowledgement);
+  const worst = risky.find(({ risk }) => risk !== 'checkpoint') ?? risky[0];
+  if (worst === undefined || acknowledged) return writeRestores(tx, nodes);
+  const message = [
+    `${rollout.binary_name} ${rollout.target_version} migrates the chain data of ${namesText(risky.map(({ name }) => name))}.`,
+    `On ${worst.name}: ${worst.message}`,
+    'To roll back anyway, set acknowledge_state_risk (--acknowledge-state-risk).',
+    ...(rollout.recovery_plan === null ? [] : [`Recovery plan: ${rollout.recovery_plan.trim()}`]),
+  ].join(' ');
+  throw new ControlRefusedError(nodeId === undefined ? 'rollback' : 'retry', {
+    code: 'state_risk_not_acknowledged',
+    message,
+  });
+}

@@ -1,0 +1,48 @@
+import type { MigrationType } from '../state/rollout-strategy-name.ts';
+
+export const DATA_RISKS = ['none', 'checkpoint', 'unreadable', 'damage'] as const;
+export type DataRisk = (typeof DATA_RISKS)[number];
+
+/** Whether a rollback restores the node's checkpoint. With `required`, the agent refuses if the checkpoint is gone. */
+export type DataRestore = 'required' | 'if_possible' | 'never';
+
+export interface RollbackRiskFacts {
+  readonly migrationType: MigrationType;
+  /** The manifest or the preset says that the previous version damages newer data. */
+  readonly damagesData: boolean;
+  /** When the checkpoint of this upgrade was taken, in RFC 3339; null if the host has none. */
+  readonly checkpointAt: string | null;
+  /** The operator wants the data left as it is. */
+  readonly keepData: boolean;
+}
+
+export interface RollbackRisk {
+  readonly risk: DataRisk;
+  readonly message: string;
+  readonly needsAcknowledgement: boolean;
+  /** What the agent is told, so that it takes no greater risk than this one. */
+  readonly restore: DataRestore;
+}
+
+/** What a rollback does to the chain data of one node. */
+export function rollbackRisk({ migrationType, damagesData, checkpointAt, keepData }: RollbackRiskFacts): RollbackRisk {
+  const isBreaking = migrationType === 'breaking';
+  if (checkpointAt !== null && !keepData) {
+    return {
+      risk: 'checkpoint',
+      message: `The data returns to the checkpoint of ${checkpointAt}, and later blocks must come from peers. Keys and signing state stay current.`,
+      needsAcknowledgement: isBreaking,
+      restore: isBreaking || damagesData ? 'required' : 'if_possible',
+    };
+  }
+  const restore = keepData ? 'never' : 'if_possible';
+  if (isBreaking || damagesData) {
+    const effect = damagesData
+      ? 'is known to damage the migrated data'
+      : 'may not read the migrated data, and may damage it';
+    const message = `${keepData ? 'The data is kept' : 'There is no checkpoint'}. The previous version ${effect}.`;
+    return { risk: damagesData ? 'damage' : 'unreadable', message, needsAcknowledgement: true, restore };
+  }
+  const why = migrationType === 'none' ? 'No migration is declared' : 'The migration is declared compatible';
+  return { risk: 'none', message: `The data is kept. ${why}.`, needsAcknowledgement: false, restore };
+}
