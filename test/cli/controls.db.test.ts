@@ -56,7 +56,9 @@ async function order(control: string, status: RolloutStatus, ...more: string[]) 
 
 describe.each(Object.entries(ALLOWED))('hoodctl rollout %s', (control, allowed) => {
   it.each(allowed)('is allowed while the rollout is %s', async (status) => {
-    expect(await order(control, status, '--dry-run')).toMatchObject({ code: 0, out: '' });
+    const [flags, out] =
+      control === 'rollback' ? [['--acknowledge-state-risk'], expect.stringMatching(/^Rollback/)] : [[], ''];
+    expect(await order(control, status, '--dry-run', ...flags)).toMatchObject({ code: 0, out });
   });
 
   it.each(ROLLOUT_STATUSES.filter((status) => !allowed.includes(status)))(
@@ -87,4 +89,37 @@ it('stores the action with its actor and reason', async () => {
     .where('rollout_id', '=', id)
     .execute();
   expect(controls).toEqual([{ kind: 'force', actor: 'key:test', reason: 'a fork is near' }]);
+});
+
+it('shows a script the risk of a rollback, and does not accept it on its behalf', async () => {
+  const { code, out, err } = await order('rollback', 'completed');
+  expect({ code, out }).toEqual({ code: 1, out: '' });
+  expect(err).toMatch(/-succeeded → unknown: There is no checkpoint.*--acknowledge-state-risk/s);
+});
+
+describe.each([
+  ['y', 1],
+  ['n', 0],
+])('with the answer %s at a terminal', (typed, count) => {
+  async function answer(control: string, id: string) {
+    const { err } = await runAgainst(fetch, ['rollout', control, id, ...connection], typed);
+    const controls = await api.database.db
+      .selectFrom('rollout_controls')
+      .select('kind')
+      .where('rollout_id', '=', id)
+      .execute();
+    return { err, count: controls.length };
+  }
+
+  it(`a rollback that risks data is requested ${count} times`, async () => {
+    const { id } = await rolloutThatIs('completed');
+    expect(await answer('rollback', id)).toEqual({ count, err: expect.stringContaining('roll back? [y/N]') });
+  });
+
+  it(`a downgrade is started ${count} times`, async () => {
+    const chain = { chain_profile_id: `downgrade-${typed}` };
+    await insertNode(api.database.db, { ...chain, version: 'v3.0.0' });
+    const id = await insertRollout(api.database.db, chain);
+    expect(await answer('start', id)).toEqual({ count, err: expect.stringMatching(/lower than v3.*Downgrade\?/s) });
+  });
 });

@@ -6,10 +6,11 @@ import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/a
 import { GroupLab, type GroupScene } from '@hoodcloud/testkit/group-lab';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { RolloutLab, type ScriptedAnswer } from '@hoodcloud/testkit/rollout-lab';
-import { insertNode, insertRollout } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
+import { pageProblems } from './page-problems.ts';
 
 /** Whole rollouts controlled from a browser: real API, Temporal, worker and database, with scripted agents. */
 
@@ -274,4 +275,35 @@ longTest('two people override a freeze from separate browsers, and the rollout c
   await says(page, /bob knows the fix/);
   expect((await lab.rollout(rolloutId)).status).toBe('completed');
   expect(complaints).toEqual([]);
+});
+
+it('the rollback of a breaking upgrade shows its plan, and waits until the risk is accepted', async () => {
+  const { page } = tab;
+  const breaking = { migration_type: 'breaking', recovery_plan: 'Restore the <b>snapshot</b>.' } as const;
+  const { rolloutId, answer } = await scene('migrated', ['migrated-1'], {
+    ...breaking,
+    status: 'completed',
+    targets_resolved_at: new Date(),
+    succeeded_nodes: 1,
+    total_nodes: 1,
+  });
+  const node = await lab.db.selectFrom('nodes').select('id').where('name', '=', 'migrated-1').executeTakeFirstOrThrow();
+  await insertRolloutNode(lab.db, rolloutId, node.id, {
+    status: 'succeeded',
+    attempt_count: 1,
+    previous_version: 'v1.0.0',
+    previous_checksum: checksumOf('a'),
+  });
+  answer('migrated-1', DONE);
+  await page.reload();
+  await page.getByRole('button', { name: 'Roll back' }).click({ timeout: SOON });
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('migrated-1 → v1.0.0: There is no checkpoint.').waitFor();
+  expect(await dialog.innerText()).toContain(breaking.recovery_plan);
+  await dialog.getByRole('textbox').fill('slow answers');
+  expect(await pageProblems(tab, 'rollback-plan')).toEqual([]);
+  expect(await dialog.locator('form:invalid').count()).toBe(1);
+  await dialog.getByRole('checkbox', { name: 'I accept this risk' }).check();
+  await dialog.getByRole('button', { name: 'Roll back' }).click();
+  await lab.until(rolloutId, 'rolled_back');
 });

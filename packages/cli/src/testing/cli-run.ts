@@ -1,4 +1,6 @@
+import { PassThrough } from 'node:stream';
 import { runCli } from '../app/run-cli.ts';
+import type { Terminal } from '../core/cli-context.ts';
 
 /** The output and exit code of a command line. */
 export interface CliRun {
@@ -36,8 +38,13 @@ export async function runWith(answer: Answer, ...argv: string[]): Promise<CliRun
   return { ...(await runAgainst(fetchAnswer, argv)), requests };
 }
 
-/** Runs a command line with the connection given by the environment. */
-export async function runAgainst(fetchAnswer: typeof fetch, argv: readonly string[]): Promise<CliRun> {
+/**
+ * Runs a command line with the connection given by the environment.
+ * @param typed a person's answer; without it there is no terminal
+ */
+export async function runAgainst(fetchAnswer: typeof fetch, argv: readonly string[], typed?: string): Promise<CliRun> {
+  const terminal =
+    typed === undefined ? null : { stdin: new PassThrough().end(`${typed}\n`), stdout: new PassThrough() };
   let out = '';
   let err = '';
   const code = await runCli(argv, {
@@ -45,6 +52,7 @@ export async function runAgainst(fetchAnswer: typeof fetch, argv: readonly strin
     out: { write: (text) => (out += text) },
     err: { write: (text) => (err += text) },
     fetch: fetchAnswer,
+    terminal: terminal as Terminal | null,
     now: () => new Date('2026-01-01T00:01:00Z'),
     timeZone: 'UTC',
     interrupted: new AbortController().signal,

@@ -1,6 +1,6 @@
 import { DATA_RISKS } from '@hoodcloud/domain/release/rollback-risk';
 import { z } from 'zod';
-import { uuidSchema } from '../common/fields.ts';
+import { dryRunQuerySchema, uuidSchema } from '../common/fields.ts';
 import { planHookSchema } from './rollout-plan.ts';
 import { controlRequestSchema } from './rollout-requests.ts';
 
@@ -17,7 +17,7 @@ export const rollbackRequestSchema = controlRequestSchema
   .meta({ id: 'RollbackControl', examples: [{ reason: 'the release leaks memory' }] });
 export type RollbackRequest = z.infer<typeof rollbackRequestSchema>;
 
-export const rollbackPlanQuerySchema = z.object({ keep_data: z.stringbool().optional().describe(KEEP_DATA) });
+export const rollbackPlanQuerySchema = z.object({ keep_data: dryRunQuerySchema.shape.dry_run.describe(KEEP_DATA) });
 
 const rollbackNodeSchema = z.object({
   node_id: uuidSchema.describe('The ID of the node.'),

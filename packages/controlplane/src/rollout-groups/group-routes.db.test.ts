@@ -244,6 +244,34 @@ describe('creation', () => {
 });
 
 describe('controls', () => {
+  it('a rollback has a plan, and needs an acknowledgement if any component is breaking', async () => {
+    const { db } = api.database;
+    const { body: group } = await create();
+    const path = `/rollout-groups/${group.id}`;
+    await api.call('POST', `${path}/start`, {});
+    const node = await db.selectFrom('nodes').select('id').executeTakeFirstOrThrow();
+    for (const { component_index, binary_name } of group.component_order) {
+      const migration_type = component_index === 0 ? 'breaking' : 'none';
+      const id = await insertRollout(db, {
+        group_id: group.id,
+        component_index,
+        binary_name,
+        migration_type,
+        status: 'completed',
+        succeeded_nodes: 1,
+      });
+      await insertRolloutNode(db, id, node.id, { status: 'succeeded', attempt_count: 1 });
+    }
+    expect((await api.call('GET', `${path}/rollback-plan`)).body).toMatchObject({
+      needs_acknowledgement: true,
+      components: [{ binary_name: 'companion' }, { binary_name: 'execution', nodes: [{ data_risk: 'unreadable' }] }],
+    });
+    expect((await api.call('POST', `${path}/rollback`, {})).body).toMatchObject({
+      details: { reason: 'state_risk_not_acknowledged' },
+    });
+    expect((await api.call('POST', `${path}/rollback`, { acknowledge_state_risk: true })).status).toBe(200);
+  });
+
   it('start runs the group and notifies Temporal; a control that is not allowed gets a 409 with the reason', async () => {
     const { body: group } = await create();
     const order = (control: string, body: object = {}) =>

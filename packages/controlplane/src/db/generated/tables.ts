@@ -535,6 +535,7 @@ export interface RolloutNodesTable {
   missed: unknown;
   host_rollout_ids: string[] | null;
   leader_attempt: number | null;
+  rollback_restore: 'required' | 'if_possible' | 'never' | null;
 }
 
 export interface RolloutPlansTable {

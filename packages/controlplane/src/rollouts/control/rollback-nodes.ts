@@ -10,6 +10,7 @@ import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import { checkpointPolicyOf } from '../release/rollout-checkpoints.ts';
+import { loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles } from '../snapshot/chain-facts.ts';
 import { CHANGED_BY } from '../store/newer-rollouts.ts';
 import { writeRestores } from '../store/request-rollbacks.ts';
@@ -53,7 +54,7 @@ export async function loadRollbackNodes(
      where mine.rollout_id = ${rollout.id}
        and (mine.status in ('succeeded', 'in_progress', 'validating') or mine.status_reason = 'outcome_unknown'
             or (mine.status = 'failed' and mine.attempt_direction = 'rollback'))`.execute(db);
-  const preset = (await chains.preset?.(rollout.chain_profile_id, rollout.binary_name)) ?? null;
+  const { preset = null } = await loadCommandSettings(chains, rollout);
   const now = new Date(await databaseNow(db));
   return rows
     .map((row) => ({
