@@ -299,7 +299,7 @@ it('the rollback of a breaking upgrade shows its plan, and waits until the risk 
   await page.getByRole('button', { name: 'Roll back' }).click({ timeout: SOON });
   const dialog = page.getByRole('dialog');
   await dialog.getByText('migrated-1 → v1.0.0: There is no checkpoint.').waitFor();
-  expect(await dialog.innerText()).toContain(breaking.recovery_plan);
+  expect(await dialog.textContent()).toContain(breaking.recovery_plan);
   await dialog.getByRole('textbox').fill('slow answers');
   expect(await pageProblems(tab, 'rollback-plan')).toEqual([]);
   expect(await dialog.locator('form:invalid').count()).toBe(1);

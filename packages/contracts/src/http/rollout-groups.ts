@@ -59,6 +59,7 @@ const groupComponentRequestSchema = z.strictObject({
     .describe("Must equal the entry's position in `component_order`, starting at 0, which is also the default."),
   upgrade_id: shape.upgrade_id,
   source_version: shape.source_version,
+  upgrades_from: shape.upgrades_from,
   target_binary_url: shape.target_binary_url,
   target_binary_checksum: shape.target_binary_checksum,
   target_artifact_member: shape.target_artifact_member,
