@@ -1,6 +1,6 @@
 import { CHECKPOINT_MODES } from '@hoodcloud/domain/plan/checkpoint-policy';
+import { isVersionPattern } from '@hoodcloud/domain/release/find/upgrade-path';
 import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
-import { isVersionPattern } from '@hoodcloud/domain/release/upgrade-path';
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import { configEditsSchema } from './config-edit.ts';

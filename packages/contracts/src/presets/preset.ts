@@ -1,5 +1,5 @@
 import type { ChainData } from '@hoodcloud/domain/plan/checkpoint-policy';
-import type { RequiredStep } from '@hoodcloud/domain/release/upgrade-path';
+import type { RequiredStep } from '@hoodcloud/domain/release/find/upgrade-path';
 import type { ChainProfile, ComponentHealthRules } from '../files/chain-profile.ts';
 import type { ChainRuntime } from '../files/chain-runtime.ts';
 import type { ReleaseSource } from '../files/release-source.ts';

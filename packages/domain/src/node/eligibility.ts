@@ -1,6 +1,6 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { bareSha256 } from '../release/checksum.ts';
-import { type SourceRule, sourceRefusal } from '../release/upgrade-path.ts';
+import { type SourceRule, sourceRefusal } from '../release/find/upgrade-path.ts';
 import type { NodeState } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { type Admission, admissionReason } from './admission.ts';

@@ -14,7 +14,7 @@ import type { RolloutSources } from '../create/prepare-rollout.ts';
 import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { newerRolloutOf, newerRolloutOfNode } from '../store/newer-rollouts.ts';
 import { ControlRefusedError } from '../store/rollout-errors.ts';
-import { lockRollout, type RolloutRow } from '../store/rollout-row.ts';
+import { followersOf, lockRollout, type RolloutRow } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
 import { insertControl } from '../store/rollout-updates.ts';
 import { stageAgain } from '../store/stage-again.ts';
@@ -90,7 +90,9 @@ export async function requestControl(tx: Db, sources: RolloutSources, order: Con
   }
   if (order.kind === 'start') await refuseWithoutTargets(tx, sources.targets, rollout, now);
   if (order.kind === 'rollback' || (order.kind === 'retry' && rollout.direction === 'rollback')) {
-    await acceptRollbackRisk(tx, sources.targets.chains, rollout, order.terms, order.nodeId);
+    for (const part of [rollout, ...(await followersOf(tx, rollout))]) {
+      await acceptRollbackRisk(tx, sources.targets.chains, part, order.terms, order.nodeId);
+    }
   }
   await storeControl(tx, order, snapshot);
   await applyAtOnce(tx, sources.targets, order, rollout);

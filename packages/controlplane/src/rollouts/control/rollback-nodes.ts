@@ -51,7 +51,7 @@ export async function loadRollbackNodes(
            ${CHANGED_BY} as "changedBy"
       from rollout_nodes mine join nodes n on n.id = mine.node_id
       left join node_components own on own.node_id = n.id and own.binary_name = ${rollout.binary_name}
-     where mine.rollout_id = ${rollout.id}
+     where mine.rollout_id = ${rollout.id} and (mine.rollout_id = any(mine.host_rollout_ids)) is not false
        and (mine.status in ('succeeded', 'in_progress', 'validating') or mine.status_reason = 'outcome_unknown'
             or (mine.status = 'failed' and mine.attempt_direction = 'rollback'))`.execute(db);
   const { preset = null } = await loadCommandSettings(chains, rollout);

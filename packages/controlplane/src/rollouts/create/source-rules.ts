@@ -1,5 +1,5 @@
 import type { CreateRolloutBody } from '@hoodcloud/contracts/http/rollout-requests';
-import { type RequiredStep, sourceRuleOf } from '@hoodcloud/domain/release/upgrade-path';
+import { type RequiredStep, sourceRuleOf } from '@hoodcloud/domain/release/find/upgrade-path';
 import { releaseSpecOf } from '../release/release-spec.ts';
 import type { RolloutFiles, UpgradeFacts } from './upgrade-definition.ts';
 

@@ -1,5 +1,5 @@
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
-import { sourceRefusal } from '@hoodcloud/domain/release/upgrade-path';
+import { sourceRefusal } from '@hoodcloud/domain/release/find/upgrade-path';
 import type { Db } from '../../db/database.ts';
 import { releaseSpecOf } from '../release/release-spec.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';

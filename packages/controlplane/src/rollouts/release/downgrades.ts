@@ -1,5 +1,5 @@
 import type { DowngradeView } from '@hoodcloud/contracts/http/rollout-plan';
-import { type DatedVersion, findDowngrade } from '@hoodcloud/domain/release/downgrade';
+import { type DatedVersion, findDowngrade } from '@hoodcloud/domain/release/find/downgrade';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';

@@ -2,8 +2,8 @@ import { type WireConfigEdit, wireConfigEdit, wireHaltConfig } from '@hoodcloud/
 import { type WireArgsChange, wireArgsChange } from '@hoodcloud/contracts/files/container-change';
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import type { CheckpointMode } from '@hoodcloud/domain/plan/checkpoint-policy';
+import type { SourceRule } from '@hoodcloud/domain/release/find/upgrade-path';
 import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
-import type { SourceRule } from '@hoodcloud/domain/release/upgrade-path';
 
 /**
  * What a manifest says beyond its single download, as `rollouts.release_spec` stores it. Edits and arguments are lists,

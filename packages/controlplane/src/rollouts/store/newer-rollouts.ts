@@ -1,11 +1,16 @@
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 
-/** The rows `newer`, of the rollouts `other`, with an attempt on the node and binary of the row `mine` since it ended. */
+/**
+ * The rows `newer`, of the rollouts `other`, with an attempt on the node and binary of the row `mine` since it ended.
+ * Components that move host by host count as one binary.
+ */
 const NEWER = sql`
   from rollout_nodes newer join rollouts other on other.id = newer.rollout_id
  where newer.node_id = mine.node_id and newer.rollout_id <> mine.rollout_id
-   and other.binary_name = (select binary_name from rollouts where id = mine.rollout_id)
+   and exists (select from rollouts own left join rollouts part on part.leader_id = own.leader_id
+                where own.id = mine.rollout_id and other.binary_name in (own.binary_name, part.binary_name)
+                  and (other.leader_id = own.leader_id) is not true)
    and newer.attempt_count > 0 and newer.started_at > coalesce(mine.ended_at, mine.started_at, mine.created_at)`;
 
 /**
@@ -40,8 +45,7 @@ export async function newerRolloutOf(db: Db, rolloutId: string): Promise<string 
          and (newer.status in ('succeeded', 'in_progress', 'validating')
               or (other.status in ('running', 'paused') and not exists (
                     select from rollout_controls c where c.rollout_id = other.id and c.kind = 'cancel')))) found
-     where mine.rollout_id in (select id from rollouts where id = ${rolloutId} or leader_id = ${rolloutId})
-       and mine.status = 'succeeded'
+     where mine.rollout_id = ${rolloutId} and mine.status = 'succeeded'
      order by found.started_at desc limit 1`.execute(db);
   return rows[0]?.id ?? null;
 }

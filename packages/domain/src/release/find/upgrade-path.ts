@@ -1,7 +1,7 @@
-import { type Reason, reason } from '../reasons/reasons.ts';
-import { compareVersions } from './find/compare-versions.ts';
-import { hasSuffix } from './find/version-step.ts';
-import { bareVersion } from './import/version-text.ts';
+import { type Reason, reason } from '../../reasons/reasons.ts';
+import { bareVersion } from '../import/version-text.ts';
+import { compareVersions } from './compare-versions.ts';
+import { hasSuffix } from './version-step.ts';
 
 /** A release and the versions that it upgrades from: `v1.4.2`, `1.4.x` or `>=1.4.0`. With none, it takes any. */
 export interface UpgradeStep {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { messageOf } from '../reasons/reasons.ts';
+import { messageOf } from '../../reasons/reasons.ts';
 import { isVersionPattern, type RequiredStep, sourceRefusal, sourceRuleOf, type UpgradeStep } from './upgrade-path.ts';
 
 const step = (version: string, ...from: string[]): UpgradeStep => ({ version, from });

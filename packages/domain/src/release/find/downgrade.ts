@@ -1,5 +1,5 @@
-import { compareVersions } from './find/compare-versions.ts';
-import { bareVersion } from './import/version-text.ts';
+import { bareVersion } from '../import/version-text.ts';
+import { compareVersions } from './compare-versions.ts';
 
 export interface DatedVersion {
   readonly version: string;
