@@ -51,8 +51,8 @@ it("a command has its component's timeouts, unless runtime.yaml sets them", asyn
 it('a plan keeps a node whose agent takes no checkpoint, and says so', async () => {
   await api.writeConfig('aged/profile.yaml', 'chain_profile_id: aged\nbinaries: [{ name: cometbft, extends: geth }]');
   const node = { chain_profile_id: 'aged', node_type: 'full' };
-  await insertNode(api.db, { ...node, name: 'older', agent_capabilities: ['json_probes'] });
-  await insertNode(api.db, { ...node, name: 'newer', agent_capabilities: ['json_probes', 'checkpoints'] });
+  await insertNode(api.database.db, { ...node, name: 'older', agent_capabilities: ['json_probes'] });
+  await insertNode(api.database.db, { ...node, name: 'newer', agent_capabilities: ['json_probes', 'checkpoints'] });
   const { body } = await api.call<RolloutPlanView>('POST', '/rollouts/plan', {
     chain_profile_id: 'aged',
     node_type: 'full',
