@@ -169,6 +169,14 @@ export const MUTANTS = [
     test: `${DOMAIN}/rollout/decide/decide-next.test.ts`,
   },
   {
+    name: 'failed-rollback-ignored',
+    guarantee: 'A rollback pauses at its first failure.',
+    file: `${DOMAIN}/rollout/decide/decide-rollback.ts`,
+    find: 'activePause(context) ?? failurePause(context)',
+    replace: 'activePause(context)',
+    test: `${DOMAIN}/rollout/decide/decide-rollback.test.ts`,
+  },
+  {
     name: 'failed-canary-ignored',
     guarantee: 'A failed canary pauses the rollout.',
     file: `${DOMAIN}/rollout/strategy/canary.ts`,

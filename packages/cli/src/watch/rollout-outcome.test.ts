@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { reasonView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
+import { ROLLOUT_ID, reasonView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
 import { afterCheckText, outcomeOf } from './rollout-outcome.ts';
 
 it('keeps watching while a paused rollout has upgrades in progress', () => {
@@ -22,4 +22,9 @@ it('a completed rollout says how long its nodes stay watched, and which failed a
   expect(afterCheckText(nodes, later)).toBe('');
   const failed = rolloutNodeView({ node_name: 'val-2', regression: reasonView('probe_failed', { cause: 'refused' }) });
   expect(afterCheckText([failed], later)).toBe(' val-2 failed after the health check.');
+});
+
+it('a completed rollout whose rollback has yet to begin has no outcome', () => {
+  const why = [{ code: 'rollback_by_operator', severity: 'warning', params: {}, sentence: '' } as const];
+  expect(outcomeOf(rolloutView({ status: 'completed', why }))).toBeNull();
 });

@@ -1,5 +1,5 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
-import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
@@ -12,7 +12,11 @@ export interface RolloutOutcome {
 }
 
 /** The outcome if the rollout has finished or needs an operator; null while it is still progressing. */
-export function outcomeOf(rollout: RolloutView & { readonly in_flight_nodes?: number }): RolloutOutcome | null {
+export function outcomeOf(
+  rollout: RolloutView & Partial<Pick<RolloutDetail, 'in_flight_nodes' | 'why'>>,
+): RolloutOutcome | null {
+  // Until a requested rollback begins, the status is still that of the upgrade.
+  if (rollout.why?.some(({ code }) => code === 'rollback_by_operator')) return null;
   const why = rollout.status_reason ? ` ${rollout.status_reason.sentence}` : '';
   const order = (command: string) => `hoodctl rollout ${command} ${rollout.id}`;
   switch (rollout.status) {
