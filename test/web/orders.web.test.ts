@@ -76,6 +76,7 @@ it('a group is planned with a schedule and an order, created and staged, and sho
   await choose('When a component fails', /^roll back/);
   await choose('Strategy', /^canary/);
   await choose('Canary nodes', 'val-3');
+  await tab.page.getByLabel(/^Host by host:/).check();
   await tab.page.getByLabel(/^Stage:/).check();
   await fill({ 'Batches by label': 'zone=eu', 'Not before': '2099-01-05T12:00', Deadline: '2099-01-07T12:00' });
   await fill({ 'Only in these windows': 'sat 02:00-04:00 UTC' });
@@ -97,6 +98,7 @@ it('a group is planned with a schedule and an order, created and staged, and sho
   const answer = `update rollout_nodes set stage_state = case when node_id = $1 and rollout_id = $2 then 'not_ready' else 'staged' end`;
   await pool.query(answer, [nodes[0], rollouts[1]?.id]);
   await shows('staged on 3 of 4, 1 not ready');
+  await shows(/^host by host:/);
   expect(await pageProblems(tab, 'staged-group', ['dark', 'phone'])).toEqual([]);
 });
 

@@ -83,12 +83,15 @@ describe.skipIf(!hostsAvailable()).concurrent('a beacon node and a validator cli
     expect([beacon.starts().slice(3), signer.starts().slice(2)]).toEqual(Array(2).fill(['v3 runs', 'v1 runs']));
   });
 
-  it('are restarted once by a group that names both components', async () => {
-    const host = await lab.hosts.up('group');
-    const chain = lab.chain('group', tinyChain(['beacon', 'signer']));
+  it.each([
+    ['group', false],
+    ['host-group', true],
+  ])('are restarted once by a %s that names both components, and by its rollback', async (name, host_by_host) => {
+    const host = await lab.hosts.up(name);
+    const chain = lab.chain(name, tinyChain(['beacon', 'signer']));
     const pair = await startPair(host, '/srv/validators');
     await lab.join(host, chain, { components: pair.map(({ component }) => component) });
-    const { url, checksum } = lab.publish('group/v2', tinyRelease('v2').content);
+    const { url, checksum } = lab.publish(`${name}/v2`, tinyRelease('v2').content);
     const component_order = ['beacon', 'signer'].map((binary_name) => ({
       binary_name,
       upgrade_id: chain.offer(binary_name, {
@@ -105,14 +108,19 @@ describe.skipIf(!hostsAvailable()).concurrent('a beacon node and a validator cli
       strategy: 'rolling',
       desired_versions: { beacon: 'v2', signer: 'v2' },
       component_order,
+      host_by_host,
     });
     await lab.api.post(`/rollout-groups/${id}/start`);
-    const ended = await until('the group to end', async () => {
-      const group = await lab.api.paced(() => lab.api.get<{ status: string }>(`/rollout-groups/${id}`));
-      return !['pending', 'running'].includes(group.status) && group;
-    });
-    expect(ended).toMatchObject({ status: 'completed' });
+    const ended = () =>
+      until('the group to end', async () => {
+        const group = await lab.api.paced(() => lab.api.get<{ status: string }>(`/rollout-groups/${id}`));
+        return !['pending', 'running'].includes(group.status) && group;
+      });
+    expect(await ended()).toMatchObject({ status: 'completed' });
     expect(pair.map((service) => service.starts())).toEqual(Array(2).fill(['v1 runs', 'v2 runs']));
+    await lab.api.post(`/rollout-groups/${id}/rollback`);
+    expect(await ended()).toMatchObject({ status: 'rolled_back' });
+    expect(pair.map((service) => service.starts())).toEqual(Array(2).fill(['v1 runs', 'v2 runs', 'v1 runs']));
   });
 
   it('both run again after a stop that times out, and after a power loss in the middle', async () => {

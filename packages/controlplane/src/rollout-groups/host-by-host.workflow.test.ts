@@ -2,7 +2,8 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { GroupLab } from '@hoodcloud/testkit/group-lab';
 import type { GroupRowParts } from '@hoodcloud/testkit/group-rows';
 import { type LabCommand, RolloutLab, type ScriptedAnswer } from '@hoodcloud/testkit/rollout-lab';
-import { checksumOf } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertPolicy } from '@hoodcloud/testkit/rows';
+import { sql } from 'kysely';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { json } from '../db/json.ts';
 import { startNodeUpgrade } from '../temporal/temporal-outbox.ts';
@@ -136,11 +137,12 @@ it.each([
   answer('execution v2.0.0', 'silent');
   const { groupId, nodes, leader } = await start(2);
   await untilChanges(nodes, 1);
-  const spec = json({ scope: {}, from: '2020-01-01T00:00:00Z', to: '2100-01-01T00:00:00Z', reason: 'a test' });
-  await lab.db
-    .insertInto('policies')
-    .values({ kind: 'freeze', name: 'all', spec, created_by: 'test', updated_by: 'test' })
-    .execute();
+  await insertPolicy(lab.db, 'freeze', 'all', {
+    scope: {},
+    from: '2020-01-01T00:00:00Z',
+    to: '2100-01-01T00:00:00Z',
+    reason: 'a test',
+  });
   onTestFinished(async () => void (await lab.db.deleteFrom('policies').execute()));
   await groups.order(groupId, control);
   await lab.waitFor('the control', async () =>
@@ -217,4 +219,53 @@ it('a half-changed host is finished after its workflow is lost and its worker is
   await lab.startWorker();
   await groups.until(groupId, 'completed');
   expect(changes(nodes)).toEqual([UP]);
+});
+
+it.each([true, false])(
+  'a node that regresses after its check pauses the group (host by host: %s)',
+  async (host_by_host) => {
+    let first: string | undefined;
+    // Holds the second host, or the first host of the second component.
+    lab.script.health = (nodeId, binary) => {
+      first ??= nodeId;
+      return (host_by_host ? nodeId !== first : binary === 'companion') ? null : [];
+    };
+    const { groupId, nodes } = await start(host_by_host ? 3 : 2, { host_by_host, failure_policy: 'rollback_all' });
+    if (!host_by_host) await groups.untilReason(groupId, 'component_gate').then(() => groups.heartbeats(nodes));
+    await untilChanges(nodes, 3);
+    await lab.db
+      .updateTable('health_validations')
+      .set({ watch_reason: json(UNHEALTHY[0]), regressed_at: new Date() })
+      .where('node_id', '=', first ?? '')
+      .where('binary_name', '=', host_by_host ? 'companion' : 'execution')
+      .execute();
+    lab.script = {};
+    await groups.until(groupId, 'paused');
+    expect((await groups.rollouts(groupId))[1]?.status_reason).toBe('upgrade_regressed');
+    expect(changes(nodes).flat()).toHaveLength(host_by_host ? 4 : 3);
+  },
+);
+
+it("a disruption budget counts hosts, and a later component's breaking migration needs the canary's approval", async () => {
+  await insertPolicy(lab.db, 'disruption_budget', 'one', { scope: { labels: { pool: 'a' } }, max_unavailable: 1 });
+  const { groupId, nodes, leader } = await start(3, { request: { strategy: 'canary', batch_size: 2 } }, async (ids) => {
+    await lab.db
+      .updateTable('nodes')
+      .set({ labels: json({ pool: 'a' }) })
+      .where('id', 'in', ids)
+      .execute();
+    const component_order = sql`jsonb_set(component_order, '{1,draft,upgrade,migration_type}', '"breaking"')`;
+    await lab.db.updateTable('rollout_groups').set({ component_order }).where('status', '=', 'pending').execute();
+  });
+  await lab.waitFor('the approval to be due', async () =>
+    (await findGroupStatus(lab.db, groupId))?.components[0]?.blocked_by.some(
+      ({ code }) => code === 'waiting_for_approval',
+    ),
+  );
+  expect(changes(nodes)).toEqual([UP]);
+  await groups.heartbeats(nodes);
+  await lab.order(leader, 'approve_canary');
+  await lab.waitFor('the second host', async () => (await lab.rollout(leader)).succeeded_nodes === 2);
+  expect(changes(nodes)).toEqual([UP, UP]);
+  expect(JSON.stringify((await lab.rollout(leader)).last_decision)).toContain('disruption_budget_reached');
 });

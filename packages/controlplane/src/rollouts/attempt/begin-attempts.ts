@@ -32,7 +32,8 @@ export async function beginAttempts(
   const attempt = sql<number>`greatest(requested_attempt, attempt_count + 1)`;
   const groups = direction === 'upgrade' ? await byArtifact(tx, rollout, nodeIds) : new Map([[null, nodeIds]]);
   for (const [artifact, ids] of groups) {
-    if (artifact) await refreshPreviousVersions(tx, rollout, ids, artifact.checksum);
+    // A follower's was recorded before its host changed, since an earlier component may have replaced the same file.
+    if (artifact && leaderAttempt === undefined) await refreshPreviousVersions(tx, rollout, ids, artifact.checksum);
     const facts = {
       ...(artifact && { target_artifact: json(artifact) }),
       ...(leaderAttempt !== undefined && { leader_attempt: leaderAttempt, attempt_direction: direction }),

@@ -1,5 +1,5 @@
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
-import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import type { RolloutSnapshot, TroubledNode } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 
@@ -7,6 +7,7 @@ import type { Db } from '../../db/database.ts';
 export async function loadHealthHolds(
   db: Db,
   rolloutId: string,
+  groupId: string | null = null,
 ): Promise<Required<Pick<RolloutSnapshot, 'stalledChecks' | 'catchingUp' | 'troubled'>>> {
   const rows = await db
     .selectFrom('health_validations as v')
@@ -29,11 +30,30 @@ export async function loadHealthHolds(
     stalledChecks: rows
       .filter(({ status }) => status === 'open')
       .map((row) => ({ nodeId: row.node_id, why: (row.reasons as readonly Reason[]).map(messageOf).join(' ') })),
-    troubled: rows.flatMap(({ node_id: nodeId, watch_reason: why, regressed_at: at }) =>
-      why === null ? [] : [{ nodeId, why: messageOf(why as Reason), regressedAt: at?.getTime() ?? null }],
-    ),
+    troubled: rows
+      .flatMap(({ node_id: nodeId, watch_reason: why, regressed_at: at }) =>
+        why === null ? [] : [{ nodeId, why: messageOf(why as Reason), regressedAt: at?.getTime() ?? null }],
+      )
+      .concat(groupId === null ? [] : await loadEarlierRegressions(db, groupId)),
     catchingUp: rows.flatMap(({ node_id: nodeId, batch_index: batchIndex, catch_up_by: by }) =>
       by === null ? [] : [{ nodeId, batchIndex, deadline: by.getTime() }],
     ),
   };
+}
+
+/** Nodes that regressed after an earlier component of the group had completed, when it could no longer pause for them. */
+async function loadEarlierRegressions(db: Db, groupId: string): Promise<TroubledNode[]> {
+  const rows = await db
+    .selectFrom('rollouts as r')
+    .innerJoin('health_validations as v', 'v.rollout_id', 'r.id')
+    .select(['v.node_id', 'v.watch_reason', 'v.regressed_at'])
+    .where('r.group_id', '=', groupId)
+    .where('v.watch_reason', 'is not', null)
+    .whereRef('v.regressed_at', '>', 'r.ended_at')
+    .execute();
+  return rows.map((row) => ({
+    nodeId: row.node_id,
+    why: messageOf(row.watch_reason as Reason),
+    regressedAt: row.regressed_at?.getTime() ?? null,
+  }));
 }

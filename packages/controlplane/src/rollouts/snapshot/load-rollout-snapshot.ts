@@ -114,7 +114,7 @@ export async function loadRolloutSnapshot(
     ...own,
     ...(followers.length > 0 && { followerTrust: followerTrust.filter((facts) => facts !== null) }),
     ...(laterStaging.length > 0 && { laterStaging }),
-    ...(only === null && (await loadHealthHolds(db, rolloutId))),
+    ...(only === null && (await loadHealthHolds(db, rolloutId, rollout.ended_at === null ? rollout.group_id : null))),
     chain,
     fleet: awaiting,
     overrides: await loadOverrides(db, rollout.leader_id ?? rolloutId),

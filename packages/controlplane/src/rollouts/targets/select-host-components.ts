@@ -6,7 +6,7 @@ import { writeHostRollouts } from '../store/follower-rows.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
 import { followersOf, isLeader, lockRolloutNodes, type RolloutRow } from '../store/rollout-row.ts';
 import { noteTargetsResolved } from '../store/rollout-updates.ts';
-import { insertRows } from '../store/target-rows.ts';
+import { insertRows, refreshPreviousVersions } from '../store/target-rows.ts';
 import { evaluateTargets, type TargetSources } from './evaluate-targets.ts';
 
 /**
@@ -22,6 +22,7 @@ export async function selectHostComponents(
   if (!isLeader(leader)) return;
   const now = await databaseNow(tx);
   const hosts = await lockRolloutNodes(tx, leader.id, nodeIds);
+  const untouched = hosts.filter((host) => host.attempt_count === 0).map(({ node_id }) => node_id);
   const changing = new Map(hosts.map(({ node_id }): [string, string[]] => [node_id, []]));
   for (const rollout of [leader, ...(await followersOf(tx, leader))]) {
     const evaluated = await evaluateTargets(tx, sources, { ...rollout, followers: [] }, nodeIds, now);
@@ -35,6 +36,7 @@ export async function selectHostComponents(
     }
     if (rollout === leader) continue;
     await insertRows(tx, rollout, nodeIds, new Map(hosts.map((host) => [host.node_id, host.batch_index])));
+    await refreshPreviousVersions(tx, rollout, untouched, rollout.target_binary_checksum);
     await skipNodes(tx, rollout.id, unchanged);
     if (rollout.targets_resolved_at === null) await noteTargetsResolved(tx, rollout.id, nodeIds.length, new Date(now));
   }
