@@ -76,9 +76,9 @@ it('a scheduled group says what it waits for; a skip or a cancel unstages the co
   await lab.waitFor('both to be staged', async () =>
     (await components(groupId)).every(({ staging }) => staging?.staged === 1),
   );
-  expect((await components(groupId))[0]?.blocked_by).toContainEqual(
-    expect.objectContaining({ code: 'waiting_for_start_time' }),
-  );
+  await expect
+    .poll(async () => (await components(groupId))[0]?.blocked_by, { timeout: 60_000 })
+    .toContainEqual(expect.objectContaining({ code: 'waiting_for_start_time' }));
   await groups.order(groupId, 'skip', 1);
   await groups.untilComponent(groupId, 1, 'canceled');
   expect((await groups.group(groupId)).status).toBe('running');

@@ -1,11 +1,11 @@
 import { isAtFault } from '@hoodcloud/domain/group/host-step';
-import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Db } from '../../db/database.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
 import { type AttemptEnd, type CommandEvidence, endWithHost, evaluateAttemptEnd } from './attempt-end.ts';
 import type { ComponentAttempt } from './host-attempt.ts';
 import type { Attempt } from './latest-attempts.ts';
-import { errorCode, loadEvidence, recordFailure } from './mark-node-failed.ts';
+import { errorCode, failureMessage, loadEvidence, recordFailure } from './mark-node-failed.ts';
 
 /** Worst first. */
 const NODE_STATES: readonly AttemptEnd['nodeState'][] = ['down', 'degraded', 'syncing'];
@@ -34,7 +34,10 @@ export async function failHost(
   const [culprit, fault] = [...faults][0] ?? [];
   const why: Reason =
     culprit && fault
-      ? reason('other_component_failed', { binary: culprit.rollout.binary_name, why: messageOf(fault.reason) })
+      ? reason('other_component_failed', {
+          binary: culprit.rollout.binary_name,
+          why: failureMessage(culprit.row, fault.reason),
+        })
       : reason('internal_error', { error: error ?? 'the attempt was interrupted and undone' });
   const ends = new Map<Attempt, AttemptEnd>(faults);
   const begun = components.filter(({ hasBegun }) => hasBegun);

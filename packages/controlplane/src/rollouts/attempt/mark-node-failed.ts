@@ -67,7 +67,7 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
 }
 
 /** Some reasons speak of an upgrade. For a failed rollback, they would say that the node was rolled back. */
-function failureMessage({ attempt_direction: direction }: RolloutNodeRow, why: Reason): string {
+export function failureMessage({ attempt_direction: direction }: RolloutNodeRow, why: Reason): string {
   const speaksOfUpgrade = ['upgrade_rolled_back', 'upgrade_untouched', 'failed_rollback'].includes(why.code);
   return direction === 'rollback' && speaksOfUpgrade
     ? `The previous version could not be restored: ${why.params.error}`
