@@ -8,7 +8,10 @@ import { urlsOf } from './artifact-urls.ts';
  * than what was asked.
  */
 const NEEDED_IF: Readonly<
-  Record<Exclude<AgentCapability, 'preflight' | 'stays_armed' | 'governance'>, (payload: UpgradePayload) => boolean>
+  Record<
+    Exclude<AgentCapability, 'preflight' | 'stays_armed' | 'governance' | 'logs'>,
+    (payload: UpgradePayload) => boolean
+  >
 > = {
   release_layouts: ({ artifact }) =>
     artifact !== undefined &&
