@@ -12,7 +12,8 @@ export const LISTABLE = 0o755;
 export async function makeListable(directory: string): Promise<void> {
   const first = await mkdir(directory, { recursive: true, mode: LISTABLE });
   if (first === undefined) return;
-  for (const path of [directory, ...ancestorsOf(directory)]) if (isWithin(first, path)) await chmod(path, LISTABLE);
+  for (const path of [directory, ...ancestorsOf(directory)])
+    if (isWithin(first, path) && (statSync(path).mode & 0o777) !== LISTABLE) await chmod(path, LISTABLE);
 }
 
 /** The innermost directory that keeps other users out of `from` but not out of `to`; null if a move exposes nothing. */

@@ -63,13 +63,14 @@ export async function backUpFiles(wanted: FilesToBackUp): Promise<void> {
   await requireBackupPossible(wanted);
   await explainingHostErrors(`back up to ${backupDir}`, async () => {
     for (const folder of FOLDERS) await makeListable(join(backupDir, folder));
+    for (const folder of [...FOLDERS, 'attributes', '.', '..', '../..']) await syncFolder(join(backupDir, folder));
     const artifact =
       artifactPath === null ? null : await backUp(wanted, artifactPath, join('binaries', basename(artifactPath)));
     const configs: BackedUpFile[] = [];
     for (const [index, path] of wanted.configPaths.entries()) {
       configs.push(await backUp(wanted, path, join('configs', distinctName(wanted.configPaths, index))));
     }
-    for (const folder of [...FOLDERS, 'attributes', '.', '..', '../..']) await syncFolder(join(backupDir, folder));
+    for (const folder of ['attributes/binaries', 'attributes/configs']) await syncFolder(join(backupDir, folder));
     const release = artifactPath === null ? null : await identifyRelease(artifactPath, wanted.hashes);
     const identity = release?.inventory && { releaseChecksum: release.checksum };
     await writeBackupManifest(backupDir, { format: 1, artifact, ...identity, configs });

@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync } from 'node:fs';
-import { chmod, lchown, mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, lchown, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replaceFile, syncFolder } from '../../host/atomic-file.ts';
+import { renameDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
 import { copyAttributes } from '../../host/extended-attributes.ts';
 import { programType } from '../../host/file-type.ts';
 import { HostError } from '../../host/host-error.ts';
@@ -34,7 +34,7 @@ export async function makePrivately(
   await mkdir(directory, { mode: 0o700 });
   try {
     await make(join(directory, 'part'));
-    await rename(join(directory, 'part'), target);
+    await renameDurably(join(directory, 'part'), target);
   } finally {
     await rm(directory, { recursive: true, force: true });
   }

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { removeDurably, replaceFile, syncFolder } from '../../../host/atomic-file.ts';
+import { removeDurably, replaceFile } from '../../../host/atomic-file.ts';
 import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
 import { checksumOf, hashFile, hashFileIfThere } from '../../../host/file-hash.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
@@ -87,7 +87,6 @@ export class DebianPackage implements ReleaseKind {
     await explainingHostErrors(`back up the package ${name} to ${backupDir}`, async () => {
       await makeListable(dirname(deb));
       await makePrivately(backupDir, deb, (part) => repack(name, part, signal));
-      await syncFolder(dirname(deb));
       await writeReleaseBackup(backupDir, {
         format: 1,
         kind: 'package',
