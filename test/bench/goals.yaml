@@ -40,6 +40,17 @@ goals:
     figures:
       directory_downtime_ratio: only the release's files
       crowded_directory_downtime_ratio: with a file of the operator among them
+  - what: Downtime that a checkpoint adds on ext4, for 20,000 table files and 10 GiB
+    bench: checkpoint
+    goal: ≤ 1 s, and ≤ 0.5 × `cp -al`
+    figures:
+      checkpoint_downtime: time
+      checkpoint_ratio_to_cp_al: relative to `cp -al`
+      checkpoint_ratio_to_small_tables: relative to the same files with 80 MB
+      full_copy_ratio_to_checkpoint: how much longer `cp -a` takes, a full copy like Cosmovisor's
+      checkpoint_restore: time to check and restore it
+    missed: |
+      The saved result is from a machine with a load above 25 on two cores. Repeat it on an idle one.
   - what: Container downtime relative to `docker compose up -d`
     bench: swap
     goal: ≤ 1.0 with host networking, ≤ 0.45 with a published port

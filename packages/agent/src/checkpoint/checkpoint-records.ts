@@ -29,7 +29,7 @@ export interface CheckpointFacts {
   readonly scope: Scope;
   /** The checksum of the release that wrote the data. */
   readonly release: string | null;
-  /** With the number and total length of the saved files. */
+  /** With the number of saved files, and the length of all but the tables, which may have grown since their link. */
   readonly volumes: readonly { readonly root: string; readonly files: number; readonly bytes: number }[];
   readonly cloning: readonly string[];
   readonly writers: readonly number[];

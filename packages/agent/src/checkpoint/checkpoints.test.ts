@@ -38,19 +38,27 @@ async function keepOpen(path: string): Promise<void> {
   onTestFinished(() => file.close());
 }
 
-it('saves the data as it is at the stop, whatever changed after the work before it', async () => {
-  writeFiles(home, { 'data/gone/000002.ldb': 'table', 'data/ancient': 'aaa' });
-  const age = () => utimesSync(join(home, 'data/ancient'), 1, 1);
-  age();
-  const checkpoints = opened();
-  await checkpoints.prepare('a', EVERYTHING, NEVER);
-  for (const path of ['data/gone', 'data/state.db/000001.ldb']) rmSync(join(home, path), { recursive: true });
-  writeFiles(home, { 'data/gone': 'a file', 'data/state.db/000001.ldb': 'again', 'data/ancient': 'bbb' });
-  age();
-  chmodSync(join(home, 'data/state.db'), 0o750);
-  await checkpoints.take('a', NEVER);
-  expect(treeOf(storeOf(home, 'a', 'saved'))).toEqual(treeOf(home));
-});
+it.each([1, 1000])(
+  'saves the data as it is at the stop, whatever changed since %i tables were linked',
+  async (count) => {
+    for (let table = 0; table < count; table += 1)
+      writeFiles(home, { [`data/state.db/${table}.ldb`]: '', [`${table}.sst`]: '' });
+    writeFiles(home, { 'data/gone/000002.ldb': 'table', 'data/ancient': 'aaa' });
+    const age = () => utimesSync(join(home, 'data/ancient'), 1, 1);
+    age();
+    const checkpoints = opened();
+    await checkpoints.prepare('a', EVERYTHING, NEVER);
+    for (const path of ['data/gone', 'data/state.db/000001.ldb']) rmSync(join(home, path), { recursive: true });
+    writeFiles(home, { 'data/gone': 'a file', 'data/state.db/000001.ldb': 'again', 'data/ancient': 'bbb' });
+    age();
+    rmSync(join(home, '0.sst'));
+    writeFiles(home, { 'data/state.db/0.ldb': 'completed', '0.sst/inside': '', '5000.sst': 'new' });
+    chmodSync(join(home, 'data/state.db'), 0o750);
+    await checkpoints.take('a', NEVER);
+    expect(treeOf(storeOf(home, 'a', 'saved'))).toEqual(treeOf(home));
+    expect(await checkpoints.obstacle('a')).toBeNull();
+  },
+);
 
 it('keeps the data that a restore replaces, and brings it back when a rollback is undone', async () => {
   const old = treeOf(home);

@@ -96,7 +96,8 @@ export class Checkpoints {
       if (record?.state !== 'partial') throw new AgentError('no_checkpoint', 'it was deleted before the stop');
       const trees = this.#prepared.get(attemptId);
       this.#prepared.delete(attemptId);
-      const survey = await surveyData(record.scope, signal);
+      const listings = await Promise.all([...(trees?.values() ?? [])].map((tree) => tree.listings(signal)));
+      const survey = await surveyData(record.scope, signal, new Map(listings.flat()));
       await requireNoWriter(survey, record.writers);
       for (const volume of survey.volumes) {
         const tree =

@@ -89,6 +89,7 @@ it.each([
 
     await runNode('new');
     execFileSync(join(root, 'new'), ['experimental-compact-goleveldb', '--home', home], NOBODY);
+    await runNode('new'); // a start deletes the tables that the compaction has left behind
     const migrated = data();
     expect(Object.keys(atStop).filter((path) => path.endsWith('.ldb') && !(path in migrated))).not.toEqual([]);
     expect(await checkpoints.obstacle('a')).toBeNull();

@@ -12,7 +12,7 @@ type Slot = 'saved' | 'replaced';
 
 export function totalsOf(root: string, volume: Volume): CheckpointFacts['volumes'][number] {
   const files = filesOf(volume);
-  return { root, files: files.length, bytes: files.reduce((sum, { size }) => sum + size, 0) };
+  return { root, files: files.length, bytes: files.reduce((sum, { size, isTable }) => sum + (isTable ? 0 : size), 0) };
 }
 
 /** Why a ready checkpoint must not be restored; null if it is intact. It reads no contents. */

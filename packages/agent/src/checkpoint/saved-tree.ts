@@ -1,13 +1,17 @@
 import { constants, linkSync, unlinkSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { errnoOf } from '../errors/agent-error.ts';
 import { syncFolder } from '../host/atomic-file.ts';
+import { callProgram } from '../host/program-call.ts';
 import { inDirectories, lstatIfThere, mirrorDirectory, removeTree, runTool } from './pinned-directory.ts';
-import { type DataDirectory, type DataFile, forEachFile, type Volume } from './survey.ts';
+import { type DataDirectory, type DataFile, forEachFile, type Listing, type Volume } from './survey.ts';
 
 /** A file that changed within this time is probably still being written, so it is copied after the stop. */
 const QUIET_MS = 60_000;
+/** From this many files in a directory, starting `find` costs less than it saves. */
+const MANY_FILES = 1_000;
+const DIRECTORIES_AT_ONCE = 8;
 const FILES_PER_COPY = 1_000;
 /** For more files than this, flushing the whole file system is faster than flushing each. */
 const MOST_SINGLE_FLUSHES = 200;
@@ -36,6 +40,32 @@ export class SavedTree {
     this.#clones = clones;
   }
 
+  /**
+   * Reads the large directories, by absolute path. A name that still has the inode of its hard link needs no `stat`.
+   * Directories store that number, but Node does not return it.
+   */
+  async listings(signal: AbortSignal): Promise<[string, Listing][]> {
+    const large = this.#clones ? [] : [...this.#held].filter(([, held]) => held.size >= MANY_FILES);
+    if (large.length === 0) return [];
+    const paths = large.map(([path]) => join(this.#root, path));
+    const args = [...paths, '-maxdepth', '1', '-printf', '%d/%i/%f/'];
+    const found = await callProgram('find', args, signal).catch(() => null);
+    if (found?.code !== 0) return []; // the survey reads them itself
+    const fields = found.stdout.split('/');
+    let at = 0;
+    return large.map(([path, held]) => {
+      const listing = { tables: [] as DataFile[], names: [] as string[] };
+      // Each directory comes first, at depth 0.
+      for (at += 3; fields[at] === '1'; at += 3) {
+        const name = fields[at + 2] ?? '';
+        const file = held.get(name);
+        if (file?.isTable && file.ino === Number(fields[at + 1])) listing.tables.push(file);
+        else listing.names.push(name);
+      }
+      return [join(this.#root, path), listing];
+    });
+  }
+
   /** Makes the tree equal to the survey, durably. While the node runs, busy files are left out. */
   async update({ directories }: Volume, isStopped: boolean, signal: AbortSignal): Promise<void> {
     const [top] = directories;
@@ -52,11 +82,19 @@ export class SavedTree {
       await removeTree(join(this.#target, path));
       this.#held.delete(path);
     }
-    for (const directory of directories) {
-      const to = join(this.#target, directory.path);
-      await mirrorDirectory(to, directory.stats);
-      written.push(to);
-      for (const { name } of await this.#updateDirectory(directory, isStopped, signal)) written.push(join(to, name));
+    for (const { path, stats } of directories) {
+      const wasFile = this.#held.get(dirname(path).replace(/^\.$/, ''))?.delete(basename(path));
+      if (wasFile) await removeTree(join(this.#target, path));
+      await mirrorDirectory(join(this.#target, path), stats);
+    }
+    for (let at = 0; at < directories.length; at += DIRECTORIES_AT_ONCE) {
+      const updates = directories.slice(at, at + DIRECTORIES_AT_ONCE).map(async (directory) => {
+        const to = join(this.#target, directory.path);
+        for (const { name } of await this.#updateDirectory(directory, isStopped, signal)) written.push(join(to, name));
+        written.push(to);
+      });
+      await Promise.allSettled(updates); // nothing may still be copying when a failure is cleaned up
+      await Promise.all(updates);
     }
     if (written.length > MOST_SINGLE_FLUSHES) await runTool('sync', ['-f', this.#target], this.#target, signal);
     else await Promise.all(written.map(flush));

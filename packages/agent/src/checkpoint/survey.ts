@@ -46,14 +46,24 @@ export interface Survey {
   readonly keys: readonly string[];
 }
 
+/** A directory that the caller has read already: the tables that it knows, and the names of everything else. */
+export interface Listing {
+  readonly tables: readonly DataFile[];
+  readonly names: readonly string[];
+}
+
 const TABLE = /^\d+\.(ldb|sst|blob)$/;
 /** The survey is held in memory. */
 const MOST_FILES = 500_000;
 const FILES_PER_TURN = 2_000;
 
 /** Lists what a scope covers now. The node may be running. Changes nothing. */
-export async function surveyData(scope: Scope, signal?: AbortSignal): Promise<Survey> {
-  const first = await new Walk(withNodeConfig(scope), signal).run();
+export async function surveyData(
+  scope: Scope,
+  signal?: AbortSignal,
+  listings?: ReadonlyMap<string, Listing>,
+): Promise<Survey> {
+  const first = await new Walk(withNodeConfig(scope), signal, listings).run();
   // A key may be a symlink to a file of any name, which the walk may have passed by then.
   const targets = first.keys.map((key) => resolveLinks(key)).filter((target) => !first.keys.includes(target));
   const inside = targets.filter((target) => first.volumes.some(({ root }) => isWithin(root, target)));
@@ -111,6 +121,7 @@ class Walk {
   readonly #signal: AbortSignal | undefined;
   readonly #coverage: (path: string) => Coverage;
   readonly #home: string;
+  readonly #listings: ReadonlyMap<string, Listing> | undefined;
   readonly #live: ReadonlySet<string>;
   readonly #mounts = mountPoints();
   /** Grows during the walk. */
@@ -120,7 +131,8 @@ class Walk {
   readonly #keys: string[] = [];
   #files = 0;
 
-  constructor(scope: Scope, signal: AbortSignal | undefined) {
+  constructor(scope: Scope, signal: AbortSignal | undefined, listings?: ReadonlyMap<string, Listing>) {
+    this.#listings = listings;
     this.#scope = scope;
     this.#signal = signal;
     this.#coverage = coverageOf(scope);
@@ -153,9 +165,9 @@ class Walk {
     if (this.#walked.has(real)) return;
     this.#walked.add(real);
     const isCovered = this.#coverage(named) === 'covered';
-    const directory: DataDirectory = { path: relative(volume.root, real), stats, isCovered, files: [] };
+    const { tables, names } = this.#listings?.get(real) ?? { tables: [], names: await namesInFolder(real) };
+    const directory: DataDirectory = { path: relative(volume.root, real), stats, isCovered, files: [...tables] };
     volume.directories.push(directory);
-    const names = await namesInFolder(real);
     this.#files += names.length;
     if (this.#files > MOST_FILES) throw new AgentError('no_checkpoint', `the data has more than ${MOST_FILES} files`);
     const visit = (name: string): unknown => {
