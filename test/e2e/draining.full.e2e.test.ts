@@ -117,7 +117,14 @@ describe.skipIf(!hostsAvailable())("three CometBFT nodes behind the manual's HAP
     };
     const seen = await underRequests(async () => {
       const flags = `--chain ${CHAIN} --type validator --upgrade ${fleet.next.release} --strategy rolling --batch-size 1`;
-      await hoodctl.does('rollout', 'create', ...flags.split(' '), '--start');
+      await hoodctl.does(
+        'rollout',
+        'create',
+        ...flags.split(' '),
+        '--node',
+        ...pool.map(({ host }) => host.name),
+        '--start',
+      );
       await ends('completed', fleet.next.sha256);
       await allReady();
       await hoodctl.does('rollout', 'rollback', 'latest', '--reason', 'shown to work');

@@ -6,7 +6,7 @@ import { estimateRollout } from '@hoodcloud/domain/plan/plan-estimate';
 import { rollbackTier } from '@hoodcloud/domain/release/rollback-tier';
 import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
-import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
+import { isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Db } from '../db/database.ts';
 import { reasonView } from '../http/reason-view.ts';
 import { powerShares } from '../rollouts/create/power-shares.ts';
@@ -90,7 +90,7 @@ export async function planView(
     rollback_tier: rollbackTier(upgrade.migration_type).tier,
     manifest_content_hash: upgrade.manifest_content_hash,
     config_paths: [...draft.configChanges, ...(releaseSpecOf(upgrade).config_edits ?? [])].map(({ path }) => path),
-    hooks: upgrade.hooks.map(hookView),
+    hooks: upgrade.hooks.map((hook) => hookView({ ...hook, drains: isDrainHook(hook, upgrade.hooks) })),
     config_diffs: withHostDiffs(diffs, hosts.diffs),
     host_checks: hosts.view,
     artifact_checks: checks,
@@ -117,6 +117,7 @@ export function hookView(hook: VendorHook): PlanHookView {
     at,
     command: [...command],
     timeout_ms: timeoutMs,
+    ...(hook.drains && { drains: true }),
     undo: undo === null ? null : [...undo],
     ...(acceptedExitCodes && { accepted_exit_codes: [...acceptedExitCodes] }),
     ...(askAgain && { ask_again: { exit_codes: [...askAgain.exitCodes], longest_wait_ms: askAgain.longestWaitMs } }),
