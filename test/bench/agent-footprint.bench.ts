@@ -12,6 +12,7 @@ import { bundlePrograms } from '../e2e/stack/programs.ts';
 import { OwnStores } from '../e2e/stack/stores.ts';
 import { BINARY, NODE_TYPE } from '../e2e/stack/tiny-host.ts';
 import { releaseOf, tinyRelease } from '../e2e/stack/tiny-release.ts';
+import { type AgentCost, watchAgent } from './agent-cost.ts';
 import { median, printFigures } from './figures.ts';
 
 /**
@@ -24,10 +25,7 @@ const WATCHED_S = Number(process.argv[2] ?? 120);
 const STARTS = Number(process.argv[3] ?? 7);
 /** Time for the agent to join, send its first heartbeats and hash its binaries. */
 const SETTLED_S = 20;
-const SAMPLE_S = 5;
 const MANY_NODES = 10;
-/** Clock ticks a second in /proc/PID/stat; 100 on every Linux that Node runs on. */
-const TICKS = 100;
 
 const lab = await createLab();
 const firstHost = await lab.up('bench1', { ownUsr: true }); // the lab's network comes with its first host
@@ -58,7 +56,7 @@ try {
   await addNodes(shared, MANY_NODES - 1);
   console.log(`watching ${STARTS + 1} idle agents for ${WATCHED_S} s`);
   await sleep(SETTLED_S * 1000);
-  const [starts, many] = await Promise.all([Promise.all(hosts.map(startOf)), watch(shared)]);
+  const [starts, many] = await Promise.all([Promise.all(hosts.map(startOf)), watchAgent(shared, WATCHED_S)]);
   await requireAllHealthy();
   for (const start of starts) console.log(startText(start));
   const debBytes = (await builtFile('debian-package')).length;
@@ -112,19 +110,9 @@ try {
   await lab.clean();
 }
 
-interface Start {
-  readonly rssMb: number;
-  readonly cpuPct: number;
-  readonly childrenPct: number;
+interface Start extends AgentCost {
   /** From process start until the gateway has its first report and has accepted it. */
   readonly firstReportMs: number;
-}
-
-interface Sample {
-  readonly rssMb: number;
-  readonly ownTicks: number;
-  /** CPU of the child processes that have exited, such as `systemctl show`. */
-  readonly childTicks: number;
 }
 
 /** Adds nodes to the host's agent, each with its own user, unit, binary and metrics page. */
@@ -153,37 +141,12 @@ async function requireAllHealthy(): Promise<void> {
 }
 
 async function startOf(host: Host): Promise<Start> {
-  return { ...(await watch(host)), firstReportMs: await firstReportMs(host) };
+  return { ...(await watchAgent(host, WATCHED_S)), firstReportMs: await firstReportMs(host) };
 }
 
 function startText({ rssMb, cpuPct, childrenPct, firstReportMs }: Start): string {
   const cpu = `${cpuPct.toFixed(2)} % of a core, ${childrenPct.toFixed(2)} of it its children's`;
   return `  ${rssMb.toFixed(1)} MB, ${cpu}, first report after ${firstReportMs.toFixed(0)} ms`;
-}
-
-async function mainPid(host: Host): Promise<string> {
-  return (await host.must('systemctl', 'show', AGENT, '-p', 'MainPID', '--value')).trim();
-}
-
-/** Medians of the agent's /proc figures. CPU time covers the whole period and includes its children. */
-async function watch(host: Host): Promise<Omit<Start, 'firstReportMs'>> {
-  const pid = await mainPid(host);
-  const began = performance.now();
-  const samples = [await sample(host, pid)];
-  while (performance.now() - began < WATCHED_S * 1000) {
-    await sleep(SAMPLE_S * 1000);
-    samples.push(await sample(host, pid));
-  }
-  const seconds = (performance.now() - began) / 1000;
-  const [first, last] = [samples[0], samples.at(-1)];
-  if (first === undefined || last === undefined) throw new Error('no samples of the agent were taken');
-  const pctOf = (ticks: number) => (100 * ticks) / TICKS / seconds;
-  const children = last.childTicks - first.childTicks;
-  return {
-    rssMb: median(samples.map(({ rssMb }) => rssMb)),
-    cpuPct: pctOf(last.ownTicks - first.ownTicks + children),
-    childrenPct: pctOf(children),
-  };
 }
 
 /** Compares systemd's timestamp with the journal's; they use the same clock. */
@@ -194,16 +157,4 @@ async function firstReportMs(host: Host): Promise<number> {
   const connected = log.split('\n').find((line) => line.includes('"connected to the gateway'));
   if (connected === undefined) throw new Error('the agent has never reached its gateway');
   return (Number(JSON.parse(connected).__MONOTONIC_TIMESTAMP) - Number(started)) / 1000;
-}
-
-/** @throws Error if the process is gone, because a restarted agent is not an idle one */
-async function sample(host: Host, pid: string): Promise<Sample> {
-  const text = await host.sh(`sed -n 's/^VmRSS:[^0-9]*//p' /proc/${pid}/status; cat /proc/${pid}/stat`);
-  const [rss = '', stat = ''] = text.split('\n');
-  const fields = stat
-    .slice(stat.lastIndexOf(')') + 2)
-    .split(' ')
-    .map(Number); // from field 3 on (proc(5))
-  const [user = 0, system = 0, childUser = 0, childSystem = 0] = fields.slice(11, 15);
-  return { rssMb: Number.parseInt(rss, 10) / 1024, ownTicks: user + system, childTicks: childUser + childSystem };
 }

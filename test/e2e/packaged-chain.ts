@@ -144,12 +144,17 @@ export function differences(before: ReadonlyMap<string, string>, after: Readonly
     .map((path) => `${path}: ${before.get(path) ?? 'nothing'} → ${after.get(path) ?? 'nothing'}`);
 }
 
-/** Installs the agent's package on a host with a `/usr` of its own, joins and starts it, as an operator does. */
-export async function installPackage(host: Host, plane: ControlPlane, artifacts: ArtifactServer): Promise<void> {
+/** Installs the agent's package on a host with a `/usr` of its own. */
+export async function installDeb(host: Host): Promise<void> {
   await host.writeFile('/var/lib/dpkg/status', await readFile('/var/lib/dpkg/status')); // what /usr holds
   await host.sh('mkdir -p /var/lib/dpkg/info /var/lib/dpkg/updates; touch /var/lib/dpkg/available');
   await host.writeFile('/tmp/agent.deb', await builtFile('debian-package'));
   await host.sh('dpkg --install /tmp/agent.deb; rm /tmp/agent.deb');
+}
+
+/** Installs the agent's package, joins and starts it, as an operator does. */
+export async function installPackage(host: Host, plane: ControlPlane, artifacts: ArtifactServer): Promise<void> {
+  await installDeb(host);
   const metricsUrl = artifacts.publish('metrics', Buffer.from('tiny_height 5\n'));
   await host.writeFile('/etc/hoodcloud/agent.yaml', agentFile(plane.gateway, metricsUrl));
   await plane.hoodctl.does('node', 'add', host.name, '--chain', CHAIN, '--type', NODE_TYPE);
