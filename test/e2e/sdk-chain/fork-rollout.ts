@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { SdkBinary } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
+import type { ChainBinary } from '@hoodcloud/testkit/chains/go-binaries';
 import { exitCount, FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { until } from '@hoodcloud/testkit/until';
 import { expect } from 'vitest';
@@ -18,10 +18,10 @@ const POLL_MS = 500;
 export class ForkRollout {
   readonly id: string;
   readonly #fleet: SdkFleet;
-  readonly #release: SdkBinary;
+  readonly #release: ChainBinary;
   readonly #exitsBefore: readonly number[];
 
-  private constructor(fleet: SdkFleet, release: SdkBinary, id: string, exitsBefore: readonly number[]) {
+  private constructor(fleet: SdkFleet, release: ChainBinary, id: string, exitsBefore: readonly number[]) {
     this.id = id;
     this.#fleet = fleet;
     this.#release = release;
@@ -29,7 +29,7 @@ export class ForkRollout {
   }
 
   /** Creates and starts it with hoodctl. */
-  static async start(fleet: SdkFleet, release: SdkBinary, ...flags: string[]): Promise<ForkRollout> {
+  static async start(fleet: SdkFleet, release: ChainBinary, ...flags: string[]): Promise<ForkRollout> {
     const exits = await fleet.chain.onEveryHost(exitCount);
     const words = ['--chain', CHAIN, '--type', NODE_TYPE, '--upgrade', release.release, ...flags];
     await fleet.plane.hoodctl.does('rollout', 'create', ...words, '--start');
@@ -38,7 +38,7 @@ export class ForkRollout {
   }
 
   /** One that the control plane has created by itself, and that has not swapped a node yet. */
-  static async follow(fleet: SdkFleet, release: SdkBinary, id: string): Promise<ForkRollout> {
+  static async follow(fleet: SdkFleet, release: ChainBinary, id: string): Promise<ForkRollout> {
     return new ForkRollout(fleet, release, id, await fleet.chain.onEveryHost(exitCount));
   }
 

@@ -1,7 +1,7 @@
 import { DEFAULT_PORTS } from '@hoodcloud/testkit/chains/cometbft-network';
 import { height, rpc } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { FORKD_ON_HOST, installForkd, setPauseAfter } from '@hoodcloud/testkit/chains/sdk-chain-host';
-import { appToml, SdkNetwork, type SdkPlace } from '@hoodcloud/testkit/chains/sdk-chain-network';
+import { appToml, type ChainParameters, SdkNetwork, type SdkPlace } from '@hoodcloud/testkit/chains/sdk-chain-network';
 import type { Proposal } from '@hoodcloud/testkit/chains/sdk-proposals';
 import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
@@ -21,11 +21,11 @@ type Commit = { signed_header: { commit: { signatures: Vote[] } } };
  */
 export class SdkChain {
   readonly nodes: readonly FleetNode[];
-  readonly #network: SdkNetwork;
+  readonly network: SdkNetwork;
 
   private constructor(nodes: readonly FleetNode[], network: SdkNetwork) {
     this.nodes = nodes;
-    this.#network = network;
+    this.network = network;
   }
 
   static async start(
@@ -33,10 +33,11 @@ export class SdkChain {
     layout: readonly Pick<SdkPlace, 'name' | 'follower' | 'peers'>[],
     binary: string,
     dir: string,
+    parameters: ChainParameters = {},
   ): Promise<SdkChain> {
     const hosts = await Promise.all(layout.map(({ name }) => lab.up(name)));
     const places = hosts.map(({ name, ip }, index) => ({ ...layout[index], name, host: ip, ...DEFAULT_PORTS }));
-    const network = await SdkNetwork.create(binary, dir, places);
+    const network = await SdkNetwork.create(binary, dir, places, parameters);
     const nodes = network.validators.map((validator, index) => ({ host: hosts[index] as Host, validator }));
     await Promise.all(nodes.map(({ host, validator }) => installForkd(host, validator, binary)));
     const chain = new SdkChain(nodes, network);
@@ -63,7 +64,7 @@ export class SdkChain {
   /** Passes an upgrade proposal by the votes of all validators. @returns the plan's height */
   async passProposal(plan: string): Promise<number> {
     const fork = (await this.pause()) + BLOCKS_UNTIL_FORK;
-    await this.#network.proposeUpgrade(plan, fork);
+    await this.network.proposeUpgrade(plan, fork);
     await this.#pauseBefore(fork);
     const { response } = (await this.#rpc(CURRENT_PLAN)) as { response: { value: string | null } };
     if (!Buffer.from(response.value ?? '', 'base64').includes(plan)) throw new Error(`the plan ${plan} did not pass`);
@@ -73,7 +74,7 @@ export class SdkChain {
   /** Submits a proposal and every validator's vote to the paused chain, and pauses it again before they are tallied. */
   async openVote(proposal: Proposal): Promise<void> {
     let block = Math.max(...(await this.heights()));
-    await this.#network.propose(proposal);
+    await this.network.propose(proposal);
     do {
       block += 1;
       await this.#pauseBefore(block + 1);
@@ -131,6 +132,16 @@ export class SdkChain {
       if (signed_header.commit.signatures.some(isItsVote)) return true;
     }
     return false;
+  }
+
+  /** How many commits of this range lack a node's vote. */
+  async missedBetween({ validator }: FleetNode, first: number, last: number): Promise<number> {
+    let missed = 0;
+    for (let block = first; block <= last; block += 1) {
+      const { signed_header } = (await this.#rpc(`commit?height=${block}`)) as Commit;
+      if (!signed_header.commit.signatures.some((vote) => vote.validator_address === validator.address)) missed += 1;
+    }
+    return missed;
   }
 
   /** Pauses the chain. @returns its height; one more block may already have been agreed on */

@@ -7,7 +7,7 @@ import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import type { ChainBinary } from '@hoodcloud/testkit/chains/go-binaries';
 import { ensureSdkReleases, type SdkBinary, type SdkRelease } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
-import { appToml } from '@hoodcloud/testkit/chains/sdk-chain-network';
+import { appToml, type ChainParameters } from '@hoodcloud/testkit/chains/sdk-chain-network';
 import { installAgent } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import { createLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
@@ -30,6 +30,8 @@ export interface LaidOutNode {
   readonly type?: string;
   /** The names of its only peers; by default all others. */
   readonly peers?: readonly string[];
+  /** Its agent is given only the RPC port. */
+  readonly withoutMetrics?: boolean;
 }
 
 const FOUR_VALIDATORS: readonly LaidOutNode[] = [...'abcd'].map((name) => ({ name, type: NODE_TYPE }));
@@ -58,6 +60,7 @@ export async function startSdkFleet(
   prefix: string,
   profileFields: object = {},
   layout = FOUR_VALIDATORS,
+  parameters: ChainParameters = {},
 ): Promise<SdkFleet> {
   const undo: (() => unknown)[] = [];
   const dispose = async () => {
@@ -78,6 +81,7 @@ export async function startSdkFleet(
       })),
       v1.path,
       folder,
+      parameters,
     );
     const artifacts = await ArtifactServer.listen(lab.controlAddress);
     undo.push(() => artifacts.close());
@@ -89,8 +93,8 @@ export async function startSdkFleet(
     undo.push(() => plane.dispose());
     await writeProfile(plane.configDir, v1, profileFields, layout);
     const ours = chain.nodes.flatMap((node, index) => {
-      const type = layout[index]?.type;
-      return type === undefined ? [] : [{ ...node, type }];
+      const { type, withoutMetrics = false } = layout[index] ?? {};
+      return type === undefined ? [] : [{ ...node, type, withoutMetrics }];
     });
     await Promise.all(ours.map((node) => joinNode(node, plane, lab.controlAddress)));
     const fleet: SdkFleet = {
@@ -137,7 +141,7 @@ async function writeProfile(
 }
 
 async function joinNode(
-  { host, validator, type }: FleetNode & { type: string },
+  { host, validator, type, withoutMetrics }: FleetNode & { type: string; withoutMetrics: boolean },
   plane: ControlPlane,
   artifactHost: string,
 ): Promise<void> {
@@ -150,7 +154,7 @@ components:
     install_path: ${FORKD_ON_HOST.binary}
     data_dir: ${FORKD_ON_HOST.home}
     config_roots: [${FORKD_ON_HOST.home}/config]
-    metrics_url: ${validator.metricsUrl}
+    ${withoutMetrics ? '' : `metrics_url: ${validator.metricsUrl}`}
     endpoints: { rpc: { url: '${validator.rpcUrl}' } }
     runtime: { type: systemd, unit: ${FORKD_ON_HOST.unit} }
 `;

@@ -3,6 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The files that take longest in their tier, by the part of the name before the first dot. */
 const LONGEST = [
+  ...['sdk-good-upgrades', 'sdk-jailing'],
   ...['sdk-forks', 'quorum', 'sdk-fork', 'live-chain', 'upgrade-from-release', 'controls'],
   ...['bad-input', 'faults', 'health'],
   ...['docker-adapter', 'systemd-adapter'],
