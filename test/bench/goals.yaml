@@ -192,6 +192,25 @@ goals:
     missed: |
       The figure is of the very first start, which also writes each unit's hold and reloads systemd. A later start takes
       about 0.6 s: 0.4 s to load the program and prepare the components, and 0.2 s to hash its own 123 MB and connect.
+  - what: Agent with ten validators at one block a second
+    bench: signing-agent
+    goal: RSS ≤ 100 MB, CPU ≤ 1% of a core
+    figures:
+      agent_rss_ten_validators: RSS
+      agent_cpu_ten_validators: CPU
+      agent_cpu_ten_full_nodes: CPU with ten nodes that are no validators
+      agent_cpu_ratio_to_full_nodes: relative to those
+    missed: |
+      Ten nodes cost more than the goal without any signing. A profile shows no single cause: a new connection for each
+      probe, each unit's properties over D-Bus and garbage collection, all without the optimizing compilers.
+  - what: Evaluating and storing the heartbeats of 10,000 nodes, Postgres included
+    bench: signing-fleet
+    figures:
+      cpu_with_signing: CPU, all of them validators
+      cpu_without_signing: CPU without signing
+      signing_cpu_ratio: with signing relative to without
+      stored_with_signing: one stored heartbeat of a validator
+      stored_without_signing: one without signing
   - what: Peak RSS with 1,000 idle agents for an hour
     bench: idle
     figures:
