@@ -38,7 +38,7 @@ describe.skipIf(!hostsAvailable())('on a Cosmos SDK chain that jails after 50 mi
   const untilIncident = (category: string) => until(`an incident ${category}`, () => openIncident(category));
 
   beforeAll(async () => {
-    fleet = await startSdkFleet('jail', { ...PRESET_PROFILE, quorum: undefined }, LAYOUT, { signedBlocksWindow: 100 });
+    fleet = await startSdkFleet('jail', PRESET_PROFILE, LAYOUT, { signedBlocksWindow: 100 });
     [validator, withMetrics, full] = fleet.ours as [FleetNode, FleetNode, FleetNode];
     // The other operators then keep the chain going by themselves.
     for (const name of ['jail-a', 'jail-b']) await fleet.chain.network.changeStake(name, 400_000_000);

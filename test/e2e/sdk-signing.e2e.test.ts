@@ -12,7 +12,7 @@ describe.skipIf(!hostsAvailable())('Cosmos SDK validators without metrics', () =
 
   beforeAll(async () => {
     const layout = [{ name: 'a' }, { name: 'b' }, { name: 'c', ...OURS }, { name: 'd', ...OURS }];
-    fleet = await startSdkFleet('sign', { ...PRESET_PROFILE, quorum: undefined }, layout);
+    fleet = await startSdkFleet('sign', PRESET_PROFILE, layout);
   }, 20 * MINUTE);
   afterAll(() => fleet?.dispose());
 
