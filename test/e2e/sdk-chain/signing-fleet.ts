@@ -77,7 +77,7 @@ export async function expectCaughtAtCanary(
   const after = await untilSigning(fleet, canary, 'signing', /[SPN]$/);
   const [row, ...others] = (await rollout.rows()).sort((one, other) => other.attempt_count - one.attempt_count);
 
-  expect(row).toMatchObject({ node_name: name, status: 'rolled_back' });
+  expect(row).toMatchObject({ node_name: name, status: 'failed', upgrade_phase: 'ROLLED_BACK' });
   expect(new Set(others.map(({ status }) => status))).toEqual(new Set(['pending']));
   expect(after.identity).toBe(canary.validator.address);
   expect(after.missable_blocks).toBeLessThan(before.missable_blocks ?? 0);
