@@ -86,7 +86,8 @@ describe('with a fleet', () => {
     await remindOfUpgrades(api.database.db, new ChainFiles(api.snapshots), later);
     await reportFailingSources(api.database.db, later);
     await api.database.pool.query(`update nodes set state = 'healthy' where name like 'full-%' and name > 'full-0040'`);
-    await setSigning(api.database.db, 'validator-%');
+    await setSigning(api.database.db, '%');
+    await api.database.pool.query(`update nodes set signing = null where node_type <> 'validator'`);
     await setSigning(api.database.db, 'hoodi-1', { unit: 'epoch' });
     await setSigning(api.database.db, 'validator-07', { turns: 'MMMMMMMMM' });
     await keepAlive(api.database.db);

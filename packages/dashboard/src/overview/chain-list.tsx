@@ -63,6 +63,10 @@ function Chain({ chain }: { readonly chain: ChainSummary }) {
           </Link>
           {height !== null && ` · block ${height.toLocaleString('en')}`}
         </p>
+      </div>
+      <div>
+        <StackedBar parts={health} />
+        <BarLegend parts={health} />
         {reportsSigning(chain.validators) && (
           <p className="item-text">
             <Link to={`${DASHBOARD_PATHS.signing}?${new URLSearchParams({ chain: id })}`}>
@@ -70,10 +74,6 @@ function Chain({ chain }: { readonly chain: ChainSummary }) {
             </Link>
           </p>
         )}
-      </div>
-      <div>
-        <StackedBar parts={health} />
-        <BarLegend parts={health} />
       </div>
       <div>
         {chain.components.map((component) => (
