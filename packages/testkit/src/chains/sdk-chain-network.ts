@@ -74,7 +74,8 @@ export class SdkNetwork {
    */
   async propose(proposal: Proposal): Promise<void> {
     await this.#broadcastProposal(proposal);
-    for (const { name: voter } of this.#voters) await this.#transact(voter, 'gov', 'vote', String(this.#proposals), 'yes');
+    for (const { name: voter } of this.#voters)
+      await this.#transact(voter, 'gov', 'vote', String(this.#proposals), 'yes');
   }
 
   /** As `propose`, for an upgrade plan. */

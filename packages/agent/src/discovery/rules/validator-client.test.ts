@@ -14,7 +14,8 @@ const BEACON = running('bn', 'lighthouse bn --http --datadir /srv/b', 5052);
 async function discover(services: Service[], tokens: string[] = [], values: Record<string, string> = {}) {
   const files = { ...installed(PROGRAMS, '/srv/b', '/srv/v'), ...Object.fromEntries(tokens.map((one) => [one, 'x'])) };
   const host = recordedHost({ services, files });
-  const read: typeof host.read = async (path, account) => (path.startsWith('/root/') ? null : host.read(path, account));
+  const read: typeof host.read = async (path, account) =>
+    path.startsWith('/private/') ? null : host.read(path, account);
   const found = await evaluateHost({ ...host, read }, { chain: 'ethereum-mainnet', values });
   expect(summaryOf(found).filter((line) => /^(asks|refuses)/.test(line))).toEqual([]);
   const components = found.nodes.flatMap((node) => node.components);
@@ -103,7 +104,7 @@ it("expects the token of a client that has not run yet, and takes none that the 
   const line = 'lighthouse vc --http --datadir /srv/v';
   const stopped = await discover([unit('vc', `/usr/local/bin/${line}`)]);
   expect(stopped.endpoints?.keymanager).toEqual(bearer('http://127.0.0.1:5062', TOKEN));
-  const foreign = await discover([running('vc', `${line} --http-token-path /root/t`, 5062)], ['/root/t']);
+  const foreign = await discover([running('vc', `${line} --http-token-path /private/t`, 5062)], ['/private/t']);
   expect(foreign.endpoints?.keymanager).toEqual({ url: 'http://127.0.0.1:5062' });
   expect(foreign.notes).toContain('--answer vc.service:token_file=PATH');
 });

@@ -45,11 +45,7 @@ it('keys and signing state stay through a failed install, an undo and a rollback
     [STATE]: height,
   });
   await write(own);
-  const failing = await host.prepare(
-    host.offer(
-      await deb('2', {}, { 'DEBIAN/postinst': '#!/bin/sh\nexit 1\n' }),
-    ),
-  );
+  const failing = await host.prepare(host.offer(await deb('2', {}, { 'DEBIAN/postinst': '#!/bin/sh\nexit 1\n' })));
   await write({ [STATE]: '1' });
   await expect(host.files.installArtifact(failing.handle, failing.backupDir)).rejects.toMatchObject({
     code: 'package_failed',
