@@ -20,9 +20,8 @@ describe.skipIf(!hostsAvailable())('four Cosmos SDK validators with default sett
     const { chain, plane } = fleet;
     const fork = { plan: 'V2 Lambda', height: await chain.passProposal('V2 Lambda') };
     const [damaging, fixed] = [await fleet.offer('v2-damages', { fork }), await fleet.offer('v2', { fork })];
-    const plan = await plane.hoodctl.does('rollout', 'plan', '--chain', CHAIN, '--upgrade', damaging.release);
-    console.log(plan);
-    expect(JSON.stringify(plan)).toContain('The checkpoint covers data,');
+    const plan = await plane.hoodctl.run('rollout', 'plan', '--chain', CHAIN, '--upgrade', damaging.release);
+    expect(plan.stdout).toContain('The checkpoint covers data,');
     const broken = await ForkRollout.start(fleet, damaging);
     await broken.untilArmed();
     await chain.resume();
