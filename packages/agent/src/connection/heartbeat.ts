@@ -4,6 +4,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampNow } from '@bufbuild/protobuf/wkt';
 import type { ComponentReportSchema, HeartbeatSchema, Welcome } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
+import { untilTick } from '../host/timers.ts';
 import { type ProbeRequest, type ReportedComponent, reportOn, reportOnTrouble } from './component-report.ts';
 
 /** Used when the gateway gives none. */
@@ -81,9 +82,13 @@ export class Heartbeat {
       this.#pauseMs *= 2;
       const rest = Math.max(Math.min(intervalMs / 10, FIRST_PAUSE_MS), pauseMs - (performance.now() - began));
       const alive = components.flatMap(({ mainPid }) => (mainPid ? `/proc/${mainPid}` : [])).filter(existsSync);
-      const exits = setInterval(() => alive.every(existsSync) || hurry.abort(), EXIT_POLL_MS);
+      const poll = (): void => {
+        if (alive.every(existsSync)) exits = setTimeout(poll, untilTick(EXIT_POLL_MS));
+        else hurry.abort();
+      };
+      let exits = setTimeout(poll, untilTick(EXIT_POLL_MS));
       await sleep(rest, undefined, { signal: hurry.signal }).catch(() => undefined); // only the signal ends it early
-      clearInterval(exits);
+      clearTimeout(exits);
     }
   }
 

@@ -1,6 +1,7 @@
 import { create } from '@bufbuild/protobuf';
 import { ProbeSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { asRecord, asText, heightOf } from '@hoodcloud/domain/release/import/announcement';
+import { withTimeout } from '../host/timers.ts';
 import { causeOf, ProbeFailure } from '../probes/http-exchange.ts';
 import { askProbe } from '../probes/json-probe.ts';
 import { type Endpoint, messageIn, requestJson } from '../probes/json-request.ts';
@@ -78,15 +79,20 @@ export class SdkNode {
     return { kind: 'value', value: Buffer.from(encoded, 'base64'), height: at };
   }
 
-  /** Reads commits in one request, or one by one if the node or a proxy refuses that. @throws NodeFailure */
-  async commits(heights: readonly number[]): Promise<CallResult[]> {
+  /**
+   * Reads commits in one request, or one by one if the node or a proxy refuses that.
+   * @param abridge shortens each chunk of the answer to a batch
+   * @throws NodeFailure
+   */
+  async commits(heights: readonly number[], abridge: (chunk: string) => string): Promise<CallResult[]> {
     const calls = heights.map((id) => ({ jsonrpc: '2.0', id, method: 'commit', params: { height: String(id) } }));
     if (this.#takesBatches && calls.length > 1) {
-      const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-      const { body } = await requestJson(this.#endpoint, '', signal, calls).catch((error) => {
-        if (error instanceof ProbeFailure) return { body: null };
-        throw new NodeFailure(`commit ${causeOf(error, signal, REQUEST_TIMEOUT_MS)}`);
-      });
+      const { body } = await withTimeout(REQUEST_TIMEOUT_MS, (signal) =>
+        requestJson({ ...this.#endpoint, abridge }, '', signal, calls).catch((error) => {
+          if (error instanceof ProbeFailure) return { body: null };
+          throw new NodeFailure(`commit ${causeOf(error, signal, REQUEST_TIMEOUT_MS)}`);
+        }),
+      );
       if (Array.isArray(body) && body.length === calls.length) {
         const answers = heights.map((id) => body.map(asRecord).find((answer) => answer?.id === id));
         return answers.map((answer) => asRecord(answer?.result) ?? `commit failed${messageIn(answer?.error)}`);
@@ -99,15 +105,16 @@ export class SdkNode {
   }
 
   /** @throws NodeFailure if the node cannot be reached */
-  async call(method: 'status' | 'abci_query' | 'commit' | 'validators', params: object): Promise<CallResult> {
-    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+  call(method: 'status' | 'abci_query' | 'commit' | 'validators', params: object): Promise<CallResult> {
     const probe = create(ProbeSchema, { method, paramsJson: JSON.stringify(params) });
-    try {
-      return asRecord(asRecord((await askProbe(probe, this.#endpoint, signal)).body)?.result) ?? {};
-    } catch (error) {
-      const message = `${method} ${causeOf(error, signal, REQUEST_TIMEOUT_MS)}`;
-      if (error instanceof ProbeFailure) return message;
-      throw new NodeFailure(message);
-    }
+    return withTimeout(REQUEST_TIMEOUT_MS, async (signal) => {
+      try {
+        return asRecord(asRecord((await askProbe(probe, this.#endpoint, signal)).body)?.result) ?? {};
+      } catch (error) {
+        const message = `${method} ${causeOf(error, signal, REQUEST_TIMEOUT_MS)}`;
+        if (error instanceof ProbeFailure) return message;
+        throw new NodeFailure(message);
+      }
+    });
   }
 }

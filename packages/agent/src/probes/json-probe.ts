@@ -1,5 +1,6 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { type ProbeResponse, probeValueOf } from '@hoodcloud/domain/health/probe-value';
+import { withTimeout } from '../host/timers.ts';
 import { isAllowedRead } from './allowed-reads.ts';
 import { causeOf, ProbeFailure } from './http-exchange.ts';
 import { type Endpoint, messageIn, requestJson, statusFailure } from './json-request.ts';
@@ -13,13 +14,14 @@ export interface ProbeReading extends Scrape {
 }
 
 /** Sends one HTTP JSON or JSON-RPC request and extracts its values. Never throws. */
-export async function runProbe(probe: Probe, endpoint: Endpoint, timeoutMs: number): Promise<ProbeReading> {
-  const signal = AbortSignal.timeout(timeoutMs);
-  try {
-    return valuesOf(probe, await askProbe(probe, endpoint, signal));
-  } catch (error) {
-    return { samples: [], valueErrors: {}, error: `${probeName(probe)} ${causeOf(error, signal, timeoutMs)}` };
-  }
+export function runProbe(probe: Probe, endpoint: Endpoint, timeoutMs: number): Promise<ProbeReading> {
+  return withTimeout(timeoutMs, async (signal) => {
+    try {
+      return valuesOf(probe, await askProbe(probe, endpoint, signal));
+    } catch (error) {
+      return { samples: [], valueErrors: {}, error: `${probeName(probe)} ${causeOf(error, signal, timeoutMs)}` };
+    }
+  });
 }
 
 /** Names the endpoint instead of its URL, whose path may hold an API key. */

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { StringDecoder } from 'node:string_decoder';
 import type { ProbeResponse } from '@hoodcloud/domain/health/probe-value';
 import type { EndpointConfig } from '../config/probe-fields.ts';
 import { authorizationOf } from './authorization.ts';
@@ -7,14 +8,17 @@ import { type Exchange, ProbeFailure, send } from './http-exchange.ts';
 const MAX_RESPONSE_MIB = 4;
 const SHOWN_CHARACTERS = 200;
 
-export type Endpoint = EndpointConfig & Pick<Exchange, 'remote' | 'selfSigned'>;
+export interface Endpoint extends EndpointConfig, Pick<Exchange, 'remote' | 'selfSigned'> {
+  /** Shortens each chunk of a response before it is parsed. A chunk may begin and end anywhere. */
+  readonly abridge?: (chunk: string) => string;
+}
 
 /**
  * Sends a GET to an endpoint, or a POST if there is a body, and returns the response whatever its status.
  * @param target a path and query below the endpoint's URL; empty for the URL itself
  */
 export async function requestJson(
-  { url, auth, remote, selfSigned }: Endpoint,
+  { url, auth, remote, selfSigned, abridge }: Endpoint,
   target: string,
   signal: AbortSignal,
   body?: unknown,
@@ -25,7 +29,7 @@ export async function requestJson(
     ...(body !== undefined && { 'content-type': 'application/json' }),
   };
   const response = await send(urlOf(url, target), signal, { headers, body: JSON.stringify(body), remote, selfSigned });
-  return { status: response.statusCode ?? 0, body: parsed(await textOf(response)) };
+  return { status: response.statusCode ?? 0, body: parsed(await textOf(response, abridge)) };
 }
 
 /** The target is never resolved as a URL, so it cannot name another server. A query in the base may be an API key. */
@@ -38,15 +42,16 @@ function urlOf(base: string, target: string): URL {
   return url;
 }
 
-async function textOf(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
+async function textOf(response: IncomingMessage, abridge = (chunk: string): string => chunk): Promise<string> {
+  const decoder = new StringDecoder();
+  let text = '';
   let bytes = 0;
   for await (const chunk of response) {
     bytes += chunk.length;
     if (bytes > MAX_RESPONSE_MIB * 1024 * 1024) throw new ProbeFailure(`answered more than ${MAX_RESPONSE_MIB} MiB`);
-    chunks.push(chunk);
+    text += abridge(decoder.write(chunk));
   }
-  return Buffer.concat(chunks).toString('utf8').trim(); // also removes a byte order mark
+  return (text + decoder.end()).trim(); // also removes a byte order mark
 }
 
 /** Some health pages answer with a plain word, such as `ok`. */

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckpointUse } from '../checkpoint/checkpoints.ts';
+import { untilTick } from '../host/timers.ts';
 import type { RunEnvironment } from './attempt/attempt-run.ts';
 import { mayRollBack } from './attempt/rollback-reserve.ts';
 import type { Component } from './executor/component.ts';
@@ -18,7 +19,7 @@ export async function expireCheckpoints(
     await sweepCheckpoints(environment, component).catch((error: unknown) =>
       environment.log.warn({ err: error, component: component.binaryName }, 'could not delete a checkpoint yet'),
     );
-    await sleep(INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
+    await sleep(untilTick(INTERVAL_MS), undefined, { signal, ref: false }).catch(() => undefined);
   }
 }
 

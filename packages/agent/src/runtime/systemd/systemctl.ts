@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CallAs, type Called, callProgram } from '../../host/program-call.ts';
+import { withTimeout } from '../../host/timers.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { systemUser } from '../service/system-user.ts';
 import { BatchedQueries } from './batched-queries.ts';
@@ -157,13 +158,14 @@ export class Systemctl {
     return this.#inShowTime((signal) => this.call('systemctl', args, signal));
   }
 
-  async #inShowTime<T>(query: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const patience = AbortSignal.timeout(SHOW_TIMEOUT_MS);
-    try {
-      return await query(patience);
-    } catch (error) {
-      throw patience.aborted ? this.#unreachable('the request timed out.', error) : error;
-    }
+  #inShowTime<T>(query: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    return withTimeout(SHOW_TIMEOUT_MS, async (patience) => {
+      try {
+        return await query(patience);
+      } catch (error) {
+        throw patience.aborted ? this.#unreachable('the request timed out.', error) : error;
+      }
+    });
   }
 
   /** Null when there was no reply. */

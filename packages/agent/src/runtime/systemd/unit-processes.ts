@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { type ProcessIdentity, readProcess } from '../../host/process-table.ts';
@@ -18,6 +18,7 @@ export async function processesOf(controlGroup: string, mainPid: number | null):
 /** Synchronous, because the kernel answers from memory and the thread pool would only add to the downtime. */
 function pidsBelow(folder: string): number[] {
   try {
+    if (statSync(folder, { throwIfNoEntry: false }) === undefined) return []; // far cheaper than the error
     const pids = readFileSync(join(folder, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean).map(Number);
     const entries = readdirSync(folder, { withFileTypes: true });
     const below = entries.filter((entry) => entry.isDirectory()).map((entry) => pidsBelow(join(folder, entry.name)));

@@ -9,16 +9,28 @@ const PAGE = 100;
 /** Values of `block_id_flag`. */
 const [ABSENT, NIL] = [1, 3];
 
+/**
+ * Replaces the votes of other validators with `null` in JSON text, because parsing them all is most of the cost of a
+ * commit. Their number stays the same. A vote that is cut off, or written in another way, is left to the parser.
+ */
+export function withoutOtherVotes(address: string): (chunk: string) => string {
+  const start = String.raw`\{\s*"block_id_flag": ?\d,\s*"validator_address": ?"(?!${address}")\w+",`;
+  const vote = new RegExp(String.raw`${start}\s*"timestamp": ?"[^"\\]*",\s*"signature": ?"[^"\\]*"\s*\}`, 'g');
+  return (chunk) => chunk.replace(vote, 'null');
+}
+
 /** Reads from the chain's commits what one validator did at each height. */
 export class CommitMarks {
   readonly #node: SdkNode;
   readonly #address: string;
+  readonly #abridge: (chunk: string) => string;
   /** The last validator set that was looked up. */
   #set: { readonly hash: string | null; readonly isMember: boolean } | null = null;
 
   constructor(node: SdkNode, address: string) {
     this.#node = node;
     this.#address = address;
+    this.#abridge = withoutOtherVotes(address);
   }
 
   /**
@@ -28,7 +40,7 @@ export class CommitMarks {
   async *between(first: number, last: number): AsyncGenerator<[height: number, mark: Mark]> {
     for (let from = first; from <= last; from += BATCH) {
       const heights = Array.from({ length: Math.min(BATCH, last - from + 1) }, (_, index) => from + index);
-      for (const [index, commit] of (await this.#node.commits(heights)).entries()) {
+      for (const [index, commit] of (await this.#node.commits(heights, this.#abridge)).entries()) {
         const mark = await this.#markOf(from + index, commit);
         if (typeof mark === 'string') yield [from + index, mark];
         else if (from + index === last) throw new NodeFailure(mark.problem);

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isPermanentError } from '@hoodcloud/domain/attempt/permanent-error';
 import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
+import { untilTick } from '../../host/timers.ts';
 import type { Component } from '../executor/component.ts';
 import { type Activation, evaluateActivation, type NodeSight } from '../fork/activation-trigger.ts';
 import { NodeObserver } from '../fork/node-observer.ts';
@@ -73,7 +74,8 @@ export class ActivationWatch {
       if (delayMs === NEAR_MS) await plans.pause(delayMs);
       else {
         plans.close();
-        await sleep(delayMs, undefined, { signal }).catch(() => undefined); // only the signal ends it early
+        const restMs = delayMs === FAR_MS ? untilTick(FAR_MS) : delayMs;
+        await sleep(restMs, undefined, { signal }).catch(() => undefined); // only the signal ends it early
       }
     }
     plans.close();

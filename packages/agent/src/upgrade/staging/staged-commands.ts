@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JsonValue } from '@bufbuild/protobuf';
@@ -48,8 +49,11 @@ export class StagedCommands {
 
   /** Null if nothing is staged for the component, or if its file is invalid and it must be staged again. */
   async of(binaryName: string): Promise<StagedCommand | null> {
+    const path = this.#pathOf(binaryName);
+    // It is polled and seldom there, and a failed read costs far more than this check.
+    if (statSync(path, { throwIfNoEntry: false }) === undefined) return null;
     try {
-      return parseStagedCommand(await readFile(this.#pathOf(binaryName), 'utf8'));
+      return parseStagedCommand(await readFile(path, 'utf8'));
     } catch (error) {
       if (errnoOf(error) === 'ENOENT') return null;
       throw error;

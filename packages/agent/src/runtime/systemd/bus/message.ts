@@ -128,11 +128,14 @@ export class ValueReader {
   /** Reads an array of keys and variants. Unwanted values are skipped: a unit has hundreds of properties. */
   dictionary(keyType: 's' | 'y', isWanted: (key: BusValue) => boolean): Map<BusValue, BusValue> {
     const entries = new Map<BusValue, BusValue>();
-    for (const end = this.#arrayEnd('{'); this.#at < end; ) {
+    const end = this.#arrayEnd('{');
+    // Property names are ASCII, and decoding them at once is much faster than one by one.
+    const text = this.#bytes.toString('latin1', 0, end);
+    while (this.#at < end) {
       this.#at = aligned(this.#at, 8);
-      const key = this.read(keyType);
+      const key = keyType === 's' ? text.slice(this.#skipString(), this.#at - 1) : this.read(keyType);
       if (isWanted(key)) entries.set(key, this.read('v'));
-      else this.#skip('v');
+      else this.#skip(this.#signature());
     }
     return entries;
   }
@@ -141,11 +144,17 @@ export class ValueReader {
     const code = type[0];
     if (code === 'v') this.#skip(this.#signature());
     else if (code === 'a') this.#at = this.#arrayEnd(type.slice(1));
-    else if (code === 's' || code === 'o' || code === 'g') this.read(type);
+    else if (code === 's' || code === 'o') this.#skipString();
+    else if (code === 'g') this.#signature();
     else if (code === '(') {
       this.#at = aligned(this.#at, 8);
       for (const member of membersOf(type)) this.#skip(member);
     } else this.#take(alignmentOf(type));
+  }
+
+  /** Moves past a string and returns the offset of its text. */
+  #skipString(): number {
+    return this.#take(this.#bytes.readUInt32LE(this.#take(4)) + 1, 1);
   }
 
   #array(element: string): BusValue {
@@ -165,7 +174,8 @@ export class ValueReader {
   }
 
   #signature(): string {
-    return this.#text(this.#bytes.readUInt8(this.#take(1)));
+    const length = this.#bytes[this.#take(1)] ?? 0;
+    return length === 1 ? String.fromCharCode(this.#bytes[this.#take(2, 1)] ?? 0) : this.#text(length);
   }
 
   #text(length: number): string {
@@ -203,8 +213,9 @@ function alignmentOf(type: string): number {
   return alignment;
 }
 
+/** @param alignment a power of two */
 function aligned(offset: number, alignment: number): number {
-  return Math.ceil(offset / alignment) * alignment;
+  return offset + (-offset & (alignment - 1));
 }
 
 function bodyOffset(message: Buffer): number {
