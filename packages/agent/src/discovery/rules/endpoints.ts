@@ -75,8 +75,11 @@ function findEndpoint(settings: ClientSettings, endpoint: EndpointRecognition): 
   if (endpoint.enabled && !settings.isIncomplete && !isOn(settings.value(endpoint.enabled))) return none(null);
   const configured = settings.value(endpoint.port);
   const candidates = [configured, ...settings.defaults(endpoint.port)].flatMap((text) => addressOf(text ?? '') ?? []);
+  // The binary of a client that needs an interpreter may only start it, as a child.
+  const isLauncher = settings.client.start_script !== undefined && process?.listens.length === 0;
+  const listens = isLauncher ? service.processes.flatMap((one) => one.listens) : (process?.listens ?? []);
   for (const { port } of candidates) {
-    const sockets = process?.listens.filter((socket) => socket.port === port) ?? [];
+    const sockets = listens.filter((socket) => socket.port === port);
     const [route] = sockets
       .flatMap((socket) => routeTo(service, socket) ?? [])
       .sort((one, other) => rankOf(one) - rankOf(other));

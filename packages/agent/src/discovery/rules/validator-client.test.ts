@@ -108,3 +108,11 @@ it("expects the token of a client that has not run yet, and takes none that the 
   expect(foreign.endpoints?.keymanager).toEqual({ url: 'http://127.0.0.1:5062' });
   expect(foreign.notes).toContain('--answer vc.service:token_file=PATH');
 });
+
+it('finds the port of a Lodestar whose binary runs Node.js as a child', async () => {
+  const [args, token] = ['validator --keymanager --dataDir /srv/v', '/srv/v/validator-db/api-token.txt'];
+  const runs = [{}, { pid: 101, line: `/tmp/app/node /tmp/app/start.cjs ${args}`, listens: [5062] }];
+  const found = await discover([unit('vc', `/usr/local/bin/lodestar ${args}`, { runs })], [token]);
+  expect(found.install_path).toBe('/usr/local/bin/lodestar');
+  expect(found.endpoints?.keymanager).toEqual(bearer('http://127.0.0.1:5062', token));
+});
