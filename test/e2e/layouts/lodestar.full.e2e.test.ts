@@ -1,0 +1,99 @@
+import { copyAgentTo, discoverOn } from '@hoodcloud/agent/testing/discovery-on-host';
+import type { NodeView } from '@hoodcloud/contracts/http/nodes';
+import {
+  beaconUrl,
+  installLodestar,
+  LODESTAR_ON_HOST,
+  lodestarRelease,
+  startBeaconChain,
+  startBeaconNode,
+  startValidatorClient,
+} from '@hoodcloud/testkit/chains/lodestar-host';
+import { ensureLodestar } from '@hoodcloud/testkit/chains/lodestar-install';
+import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
+import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
+import { until } from '@hoodcloud/testkit/until';
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import type { Outcome } from './layout-chain.ts';
+import { LayoutLab } from './layout-lab.ts';
+
+describe.skipIf(!hostsAvailable()).concurrent('Lodestar, configured by discovery and its presets', () => {
+  let lab: LayoutLab;
+  let first: Buffer;
+  let chainHost: Host;
+  let signerHost: Host;
+
+  beforeAll(async () => {
+    const options = { binds: [{ source: await ensureLodestar(), target: LODESTAR_ON_HOST.modules }] };
+    lab = await LayoutLab.open(options);
+    [chainHost, signerHost] = await Promise.all([lab.hosts.up('chain', options), lab.hosts.up('signer', options)]);
+    first = lodestarRelease('v1');
+    for (const host of [lab.host, chainHost, signerHost]) {
+      await installLodestar(host, first);
+    }
+    await startBeaconChain(chainHost);
+  }, 1_200_000); // Lodestar may have to be installed first
+  afterAll(() => lab?.dispose());
+
+  function untilSigning(host: Host, status = 'signing'): Promise<NodeView> {
+    return until(`${host.name} to be ${status}`, () =>
+      lab.untilNode(host.name, ({ signing }) => signing?.status === status),
+    );
+  }
+
+  /** Joins what discovery finds on the host. @returns a function that rolls out a release */
+  async function enroll(host: Host): Promise<(version: string, keys?: string) => Promise<Outcome>> {
+    await copyAgentTo(host);
+    const found = await discoverOn(host, '--chain', host.name);
+    const component = found.nodes[0]?.components[0];
+    if (component === undefined) throw new Error(JSON.stringify(found));
+    const { name, config } = component;
+    const known_versions = [{ version: 'v1', checksum: lab.publish('v1', first).checksum }];
+    const binaries = ['lodestar', 'lodestar-validator'].map((one) => ({ name: one, extends: one, known_versions }));
+    const chain = lab.chain(host.name, { profile: { binaries, health: {} } });
+    await lab.join(host, chain, { components: [config] });
+    return async (version, keys) => {
+      const { url, checksum } = lab.publish(`${name}-${version}`, lodestarRelease(version, keys));
+      const id = await chain.start(
+        chain.offer(version, { binary_name: name, target_url: url, target_checksum: checksum }),
+      );
+      return until(`the rollout of ${version}`, () => chain.settled(id), 900_000);
+    };
+  }
+
+  function logOfRunningValidator(host: Host): Promise<string> {
+    return host.sh('journalctl -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show validator -p InvocationID --value)');
+  }
+
+  it('passes an upgrade after an attestation, and rolls back one that loses a key', async ({ expect }) => {
+    const { host } = lab;
+    await startBeaconNode(host, chainHost);
+    await startValidatorClient(host, '18..21', 'http://127.0.0.1:9596');
+    const upgrade = await enroll(host);
+    const before = await untilSigning(host);
+    expect(before.signing).toMatchObject({ unit: 'epoch', keys: 4 });
+
+    expect((await upgrade('v2')).summary).toMatch(/^succeeded/);
+    expect(await logOfRunningValidator(host)).toContain('Published attestations');
+
+    // Three keys of four go on attesting, so only the list of keys shows it.
+    const bad = await upgrade('v3', '18..20');
+    expect(bad.summary).toMatch(/ROLLED_BACK: .*keys/);
+    expect(await host.must(LODESTAR_ON_HOST.binary, '--version')).toContain('v2');
+    await until('an attestation', async () => (await logOfRunningValidator(host)).includes('Published attestations'));
+    await lab.untilNode(host.name, ({ signing }) => signing?.identity === before.signing?.identity);
+  });
+
+  it('checks a validator client through a beacon node on another host, and sees it stop', async ({ expect }) => {
+    await startValidatorClient(signerHost, '22..23', beaconUrl(chainHost));
+    const upgrade = await enroll(signerHost);
+    await untilSigning(signerHost);
+    expect((await upgrade('v2')).summary).toMatch(/^succeeded/);
+    expect(await logOfRunningValidator(signerHost)).toContain('Published attestations');
+
+    // The validator client loses its beacon node, which the agent still reaches.
+    await signerHost.sh(`iptables -w -I OUTPUT -d ${chainHost.ip} -m owner --uid-owner nobody -j REJECT`);
+    const { signing } = await untilSigning(signerHost, 'not_signing');
+    expect(signing).toMatchObject({ keys: 2, turns: expect.stringMatching(/S.*MM$/) });
+  });
+});
