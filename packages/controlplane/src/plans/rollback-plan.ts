@@ -25,7 +25,8 @@ export async function planRollback(
     .orderBy('component_index', 'desc')
     .execute();
   const plan: RollbackPlanView = { needs_acknowledgement: false, components: [] };
-  for (const rollout of rollouts) {
+  // A host's components go back in the order of their upgrade.
+  for (const rollout of rollouts[0]?.leader_id ? rollouts.toReversed() : rollouts) {
     const nodes = await loadRollbackNodes(db, chains, rollout, keepData);
     plan.needs_acknowledgement ||= nodes.some((node) => isCovered(node) && node.needsAcknowledgement);
     plan.components.push(await componentView(db, rollout, nodes));

@@ -51,6 +51,8 @@ export interface ForkNodeFacts {
   /** An operator has held it, or pinned it to another version. */
   readonly isHeld?: boolean;
   readonly isSyncing?: boolean;
+  /** It is a validator in the active set that misses its blocks, or has lost its key. */
+  readonly isNotSigning?: boolean;
   /** Another rollout is upgrading it now, such as a patch of the running version. */
   readonly isBusy?: boolean;
   /** The version that another rollout for the same fork has armed it with. */

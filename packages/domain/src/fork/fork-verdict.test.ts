@@ -50,6 +50,17 @@ function evaluate(nodes: ForkNodeFacts[], bestHeight = 100, stoodMs = 120_000) {
   return evaluateFork({ fork, goal: 'armed', chain, nodes }, NOW);
 }
 
+it('a validator that follows the chain after the fork without signing needs attention', () => {
+  const after = (isNotSigning) =>
+    evaluate([node({ isNotSigning, position: { height: 120, heightGrewAt: NOW }, reading: { votes: null } })], 120, 0)
+      .verdict;
+  expect(after(false).code).toBe('continued');
+  expect(after(true)).toMatchObject({
+    severity: 'critical',
+    sentence: expect.stringContaining('val-1 is not signing'),
+  });
+});
+
 describe('before the height', () => {
   it('is ready only when every node is armed and online', () => {
     expect(evaluate([armed(), armed()], 50).verdict.sentence).toBe('Ready for the fork: 2 of 2 nodes armed.');

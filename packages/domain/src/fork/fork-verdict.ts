@@ -125,6 +125,11 @@ function verdictBefore(nodes: readonly ForkNode[], { fork, goal }: ForkFacts): F
 function verdictAfter(nodes: readonly ForkNode[]): ForkVerdict {
   const problems = problemsText(nodes);
   if (problems !== '') return broken(`${problems} The chain has continued.`);
+  const silent = nodes.filter(({ isNotSigning }) => isNotSigning);
+  if (silent.length > 0) {
+    const who = silent.length === 1 ? `${silent[0]?.name} is` : `${silent.length} validators are`;
+    return broken(`${who} not signing. The chain has continued.`);
+  }
   const behind = nodes.filter(({ stage }) => stage !== 'swapped').length;
   if (behind > 0)
     return warning('swapping', `The chain has continued, with ${count(behind)} of yours not yet swapped.`);

@@ -70,6 +70,7 @@ export async function loadForkNodes(
     armedWith: armedWith.get(row.id) ?? null,
     votingPower: row.power === null ? null : BigInt(row.power),
     isSyncing: row.sync_status === 'syncing',
+    isNotSigning: row.signing_status === 'not_signing',
     runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),
     online: isOnline(row.seen_ms === null ? null : new Date(row.seen_ms), now),
     position: fleet.get(row.id)?.fork ?? positions?.get(row.id) ?? NO_POSITION,
@@ -114,6 +115,7 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .select(['n.id', 'n.name', 'n.node_type', 'n.sync_status', HEARTBEAT_MS.as('seen_ms'), 'c.running_checksum'])
       .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message'])
       .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error'])
+      .select(sql<string | null>`n.signing ->> 'status'`.as('signing_status'))
       .select(sql<string | null>`n.voting_power::text`.as('power'))
       .select(sql<string | null>`coalesce(s.binary_version, c.reported_version)`.as('version'))
       .select(
