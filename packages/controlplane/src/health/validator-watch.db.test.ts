@@ -2,10 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
 import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
 import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { judgeSync } from '@hoodcloud/domain/node/rotation';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { findNode } from '../nodes/node-read-model.ts';
+import { loadSyncFacts } from '../nodes/node-rotations.ts';
 import { listNodeUpgrades } from '../nodes/node-upgrades.ts';
 import { loadHealthHolds } from '../rollouts/snapshot/load-health-holds.ts';
 import { chainHealth, HealthFixture, NEW } from '../testing/health/health-fixture.ts';
@@ -181,6 +183,22 @@ it('the only node of a chain is neither synced nor signing once it has halted', 
   await node.report(signs('SS'));
   await node.set({ height_grew_at: fixture.zero });
   expect(await node.report(signs('SS'))).toMatchObject({ display_state: 'stalled', signing: { status: 'unknown' } });
+});
+
+it('a halt keeps no node out of its pool, but a node that hangs while another advances leaves it', async () => {
+  const chain = randomUUID();
+  const [node, other] = [await aNode({ chain }), await aNode({ chain })];
+  const verdictOn = async (report) => {
+    await node.report(report);
+    return judgeSync((await loadSyncFacts(fixture.db, [node.nodeId])).get(node.nodeId));
+  };
+  const hangs = { metrics: [], metricsError: 'status timed out after 15 s' };
+  for (const one of [node, other]) await one.report({});
+  await node.set({ height_grew_at: fixture.zero });
+  expect(await verdictOn({})).toEqual({ reason: '', behind: false });
+  expect((await verdictOn(hangs)).behind).toBe(false);
+  await other.report({ metrics: metricsOf({ height: 6 }) });
+  expect(await verdictOn(hangs)).toEqual({ reason: 'not answering', behind: true });
 });
 
 async function passedCheck(node) {

@@ -24,14 +24,21 @@ export async function storeRotations(db: Db, reports: readonly ReportedRotation[
            since = case when r.state = excluded.state then r.since else excluded.since end`.execute(db);
 }
 
-/** By node id, as of its latest heartbeat. */
+/** By node id, as of its latest heartbeat. The node's row will not do, because it calls a node of a halted chain stalled. */
 export async function loadSyncFacts(db: Db, nodeIds: readonly string[]): Promise<Map<string, SyncFacts>> {
   const { rows } = await sql<SyncFacts & { id: string }>`
-    select n.id, n.application_health as "applicationHealth", n.sync_status as "syncStatus", n.height,
+    select n.id, coalesce(h.judged ->> 'application_health', 'unknown') as "applicationHealth",
+           coalesce(h.judged ->> 'sync_status', 'unknown') as "syncStatus", n.height,
+           n.application_health = 'unknown' and coalesce(h.judged ->> 'error' ~ 'timed out after|connection refused', false)
+             and n.height_grew_at < n.last_heartbeat_at - interval '2 seconds'
+             and exists (select from nodes other
+                          where other.chain_profile_id = n.chain_profile_id and other.sync_status = 'synced'
+                            and other.height > n.height and other.height_grew_at > n.height_grew_at) as "isHung",
            extract(epoch from n.last_heartbeat_at - n.height_grew_at)::float8 * 1000 as "stillForMs",
            extract(epoch from n.last_heartbeat_at - c.grew_at)::float8 * 1000 as "chainStillForMs",
            c.best_height as "chainHeight", c.block_interval_ms as "blockIntervalMs"
       from nodes n left join chain_heights c using (chain_profile_id)
+      left join lateral (select judged from node_heartbeats where node_id = n.id order by received_at desc limit 1) h on true
      where n.id = any(${nodeIds}::uuid[])`.execute(db);
   return new Map(rows.map((row) => [row.id, row]));
 }

@@ -15,6 +15,8 @@ export interface SyncFacts {
   readonly chainHeight: number | null;
   readonly chainStillForMs: number | null;
   readonly blockIntervalMs: number | null;
+  /** Its probe timed out or was refused, while another node answers with a later block. */
+  readonly isHung?: boolean;
 }
 
 export interface SyncVerdict {
@@ -41,6 +43,7 @@ const PACE_WINDOW_MS = 10_000;
 export function judgeSync(facts: SyncFacts): SyncVerdict | null {
   const { applicationHealth, syncStatus, height, chainHeight, blockIntervalMs } = facts;
   if (height === null && syncStatus === 'unknown') return null;
+  if (facts.isHung) return { reason: 'not answering', behind: true };
   const lag = height === null || chainHeight === null ? 0 : chainHeight - height;
   const exceeds = ({ blocks, ms }: { blocks: number; ms: number }): boolean =>
     lag > Math.max(blocks, blockIntervalMs ? ms / blockIntervalMs : 0);
