@@ -11,7 +11,7 @@ it('says why a rollout paused itself and which command is next', () => {
   expect(outcomeOf(paused)).toEqual({
     exitCode: 3,
     sentence: 'Paused. A canary failed: validator-3.',
-    next: `hoodctl rollout resume ${ROLLOUT_ID}   (or cancel, rollback)`,
+    next: `hoodctl rollout nodes ${ROLLOUT_ID}   (see why, then rollback, cancel or resume)`,
   });
 });
 

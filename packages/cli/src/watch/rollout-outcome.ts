@@ -40,7 +40,9 @@ export function outcomeOf(
         next:
           rollout.status_reason?.code === 'rollback_failed'
             ? `${order('logs')} NODE   (then retry, resume or cancel)`
-            : `${order('resume')}   (or cancel, rollback)`,
+            : rollout.status_reason?.code === 'paused_by_operator'
+              ? `${order('resume')}   (or cancel, rollback)`
+              : `${order('nodes')}   (see why, then rollback, cancel or resume)`,
       };
     case 'running': {
       const approval = rollout.waiting?.reasons.find(({ code }) => asksForApproval(code));

@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util';
 import { type ConfigDrift, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
@@ -110,7 +111,7 @@ async function failureLog(tx: Db, ref: AttemptRef): Promise<readonly string[]> {
   for (const operation of ['COMPENSATE', 'CONFIRM', 'UPGRADE'] as const) {
     const { logTail = [], configDrifts = [] } = resultOf(await findCommand(tx, ref, operation)) ?? {};
     const drift = configDrifts.filter(({ overwritten }) => !overwritten).flatMap(diffOf);
-    const lines = [...drift, ...logTail];
+    const lines = [...drift, ...logTail.map((line) => stripVTControlCharacters(line))];
     if (lines.length > 0) return lines;
   }
   return [];
