@@ -28,8 +28,7 @@ describe.skipIf(!hostsAvailable())('four Cosmos SDK validators with default sett
     await broken.until('every swap to fail', (_, rows) =>
       rows.every(({ status }) => ['failed', 'rolled_back'].includes(status)),
     );
-    for (const { error_message, status } of await broken.rows()) {
-      console.log(status, error_message);
+    for (const { error_message } of await broken.rows()) {
       expect(error_message).toContain('restored from its checkpoint');
     }
     const saved = await chain.onEveryHost((host) => host.sh(`find ${FORKD_ON_HOST.home}/.upgrade-checkpoint`));
