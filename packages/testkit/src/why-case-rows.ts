@@ -70,10 +70,11 @@ function placed({ chain }: Placing, ask: PlacedCase['ask'], rolloutId: string | 
         const named = typeof params.node === 'string' ? { node: rename(params.node) } : {};
         const who = typeof params.who === 'string' ? { who: rename(params.who) } : {};
         const budget = typeof params.budget === 'string' ? { budget: rename(params.budget) } : {};
+        const detail = code === 'rollback_failed' ? { detail: rename(String(params.detail)) } : {};
         const of = params.chain === undefined ? {} : { chain };
         const other =
           typeof params.rollout === 'string' ? { rollout: names.get(params.rollout)?.id ?? params.rollout } : {};
-        return messageOf({ code, params: { ...params, ...named, ...who, ...budget, ...of, ...other } });
+        return messageOf({ code, params: { ...params, ...named, ...who, ...budget, ...detail, ...of, ...other } });
       }),
   };
 }
@@ -175,6 +176,10 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
       .execute();
   }
   await placeHealthHolds(db, rolloutId, it.snapshot, (nodeId) => names.get(nodeId)?.id ?? nodeId);
+  await db
+    .updateTable('node_rotations')
+    .set({ reported_at: new Date(placing.now + ONLINE_FOR_LONG) })
+    .execute();
   await placePolicies(placing, it.snapshot);
   for (const { awaitedFork } of fleet.values()) if (awaitedFork) await placeFork(placing, awaitedFork);
   for (const budget of it.snapshot.budgets) names.set(budget.name, await placeBudget(placing, budget));
