@@ -84,6 +84,9 @@ interface ReadHeartbeat {
   readonly own: NodeHeight;
 }
 
+/** Two heartbeats without a block. A validator cannot wait for the longest normal pause, because it may be jailed by then. */
+const CUT_OFF_MS = 15_000;
+
 const NO_HEIGHT: ChainPace = { bestHeight: null, grewAt: null, blockIntervalMs: null };
 
 /** Evaluates one heartbeat and applies it to its node. */
@@ -154,7 +157,9 @@ function judgeOne(
     isStalled(own, facts, node.now, tolerance) || isStalledBehindReference(own, seen.behind ?? 0, node.now, tolerance);
   const evaluation: Evaluation = stalled ? asStalled(seen) : seen;
   const isStuck = stalled || standsStill(own, facts.maxBlockIntervalMs && tolerance, node.now);
-  const signing = signingOf(heartbeat.components, seen, { isStuck, previous: node.signing });
+  const isCutOff = seen.height !== null && standsStill(own, CUT_OFF_MS, node.now);
+  const leftBehind = isCutOff ? Math.max((bestHeight ?? 0) - (own.height ?? 0), seen.behind ?? 0) : 0;
+  const signing = signingOf(heartbeat.components, seen, { isStuck, leftBehind, previous: node.signing });
   node.signing = signing;
   const judged = { ...evaluation, ...(signing && { signing }) };
   // Only a reference that still answers can show that the whole chain has halted at the node's height.

@@ -1,7 +1,7 @@
 import type { ComponentReport, SigningReport } from '@hoodcloud/contracts/wire/agent-v1';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { type Signing, type SigningFacts, STANDINGS } from '@hoodcloud/domain/signing/signing';
-import { factsOfExpression, judgeSigning } from '@hoodcloud/domain/signing/signing-status';
+import { factsOfExpression, judgeSigning, type SignerNode } from '@hoodcloud/domain/signing/signing-status';
 import { MARKS, TURN_UNITS, TURNS_KEPT } from '@hoodcloud/domain/signing/turns';
 import type { Evaluation } from './chain-evaluator.ts';
 import { MAX_CAUSE_LENGTH } from './component-evaluator.ts';
@@ -16,14 +16,15 @@ const MAX_IDENTITY_LENGTH = 100;
 export function signingOf(
   components: readonly ComponentReport[],
   { signs, sync_status, application_health }: Evaluation,
-  { isStuck, previous }: { readonly isStuck: boolean; readonly previous: Signing | null },
+  { isStuck, leftBehind = 0, previous }: Omit<SignerNode, 'isRunning'> & { readonly previous: Signing | null },
 ): Signing | null {
   if (signs !== undefined) {
     const facts = factsOfExpression(signs, sync_status !== 'syncing', previous);
     return judgeSigning(facts, { isRunning: application_health !== 'critical', isStuck }, previous);
   }
   const [signer] = components.filter(({ signing }) => signing).sort((a, b) => rankOf(b) - rankOf(a));
-  if (signer?.signing) return judgeSigning(factsOf(signer.signing), { isRunning: signer.active, isStuck }, previous);
+  if (signer?.signing)
+    return judgeSigning(factsOf(signer.signing), { isRunning: signer.active, isStuck, leftBehind }, previous);
   if (!previous?.signedAs) return null;
   const silent = { ...previous, keys: null, currentTurn: null, error: 'its agent no longer reports it' };
   return judgeSigning(silent, { isRunning: application_health !== 'critical', isStuck }, previous);

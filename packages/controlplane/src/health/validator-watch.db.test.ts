@@ -185,6 +185,18 @@ it('the only node of a chain is neither synced nor signing once it has halted', 
   expect(await node.report(signs('SS'))).toMatchObject({ display_state: 'stalled', signing: { status: 'unknown' } });
 });
 
+it('a validator that is cut off while its chain goes on is not signing, although its last commits were', async () => {
+  const chain = randomUUID();
+  const [node, other] = [await aNode({ chain }), await aNode({ chain })];
+  await node.report(signs('SS'));
+  await node.set({ height_grew_at: new Date(Date.now() - 16_000) });
+  await other.report({ metrics: metricsOf({ height: 12 }) });
+  expect((await node.report(signs('SS'))).signing.summary).toBe(
+    'Not signing: it gets no new blocks, and its chain is 7 ahead.',
+  );
+  expect(await node.incidents()).toMatchObject([{ category: 'validator_not_signing' }]);
+});
+
 it('a halt keeps no node out of its pool, but a node that hangs while another advances leaves it', async () => {
   const chain = randomUUID();
   const [node, other] = [await aNode({ chain }), await aNode({ chain })];

@@ -7,6 +7,8 @@ export interface SignerNode {
   readonly isRunning: boolean;
   /** It has had no new block for too long, so its view of the chain is old. */
   readonly isStuck: boolean;
+  /** How many blocks its chain has gone on without it, while it gets none. */
+  readonly leftBehind?: number;
 }
 
 /**
@@ -53,6 +55,10 @@ function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode):
   }
   if (standing === 'inactive') return ['inactive', null];
   if (!node.isRunning) return [standing === null ? 'unknown' : 'not_signing', 'it is not running'];
+  // An Ethereum validator may still attest through a fallback, but nobody votes on a block that they do not have.
+  if (unit === 'block' && standing === 'active' && (node.leftBehind ?? 0) > MISS_LIMIT.block) {
+    return ['not_signing', `it gets no new blocks, and its chain is ${node.leftBehind} ahead`];
+  }
   if (node.isStuck) return ['unknown', 'it sees no new blocks, so either the node or its chain has halted'];
   if (signing.currentTurn === null) return ['unknown', error ?? 'it is catching up'];
   if (missed >= MISS_LIMIT[unit]) return ['not_signing', `it missed the last ${turnCount(missed, unit)}`];
