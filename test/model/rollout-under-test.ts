@@ -83,7 +83,10 @@ export class RolloutUnderTest {
   order(kind: RolloutControlKind, nodeId: string | null): Promise<OrderAnswer> {
     const name = PATHS[kind] ?? kind;
     const path = nodeId ? `/rollouts/${this.id}/nodes/${nodeId}/${name}` : `/rollouts/${this.id}/${name}`;
-    return this.bench.api.call('POST', path, { reason: 'the model says so' });
+    return this.bench.api.call('POST', path, {
+      reason: 'the model says so',
+      ...(kind === 'rollback' && { acknowledge_state_risk: true }),
+    });
   }
 
   /** Sends a signal straight to the workflow, past the API. */
