@@ -25,7 +25,7 @@ export async function readReadiness(stateDir: string): Promise<SavedReadiness> {
       wanted: saved.wanted.map((one) => fromJson(MetricsWantedSchema, one, { ignoreUnknownFields: true })),
     };
   } catch {
-    // Missing or damaged: the node is judged anew, as after its start.
+    // Missing or damaged: the node is judged again, as after its start.
     return { serving: null, isReturning: false, wanted: [], blockIntervalMs: 0 };
   }
 }

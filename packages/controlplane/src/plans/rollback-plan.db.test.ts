@@ -68,7 +68,7 @@ async function completed(fields: Parameters<typeof insertRollout>[1] = {}) {
         .where('node_id', '=', node)
         .execute();
     },
-    /** Begins the requested rollback. @returns by node id, what each agent is told about the data */
+    /** Begins the requested rollback. @returns by node id, each agent's instruction for the data */
     async commands() {
       await beginRollback(db, id, reason('rollback_by_operator', { actor: 'test', why: 'test' }));
       const rows = await db

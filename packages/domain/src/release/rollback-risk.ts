@@ -20,7 +20,7 @@ export interface RollbackRisk {
   readonly risk: DataRisk;
   readonly message: string;
   readonly needsAcknowledgement: boolean;
-  /** What the agent is told, so that it takes no greater risk than this one. */
+  /** The agent's instruction, so that it takes no greater risk than this one. */
   readonly restore: DataRestore;
 }
 
