@@ -56,6 +56,18 @@ it('keeps the node down on the new release without a checkpoint, until a fixed r
   expect(host.process?.checksum).toBe(fixed.checksum);
 });
 
+it('does not start a node that its operator had stopped, when a fixed release follows a refused undo', async () => {
+  const { agent, host, release } = await migratingNode();
+  host.wanted = false;
+  host.process = null;
+  await agent.send(UPGRADE, DAMAGES);
+  await agent.checkpoints().delete('first');
+  expect((await agent.send(COMPENSATE, {}))?.errorMessage).toContain('the node stays down');
+  const fixed = release('fixed');
+  await agent.send(UPGRADE, { attemptId: 'second', artifact: fixed });
+  expect([host.installed, agent.starts()]).toEqual([fixed.checksum, 0]);
+});
+
 it('goes on without a checkpoint and says so, unless one is required', async () => {
   const { agent, host, old } = await migratingNode();
   const required = await agent.send(UPGRADE, { attemptId: 'strict', checkpoint: { mode: 'required', paths: ['db'] } });

@@ -111,7 +111,7 @@ export class AttemptOperations {
     return this.#run(record, order);
   }
 
-  /** A node that an undo kept down was stopped by nobody, so the next release starts it. */
+  /** The next release starts a node that an undo kept down, unless its operator had stopped it before. */
   async #begin(order: AttemptCommand): Promise<AttemptRecord> {
     const { store, now } = this.#environment;
     const record = await beginAttempt(order, now());
@@ -119,7 +119,7 @@ export class AttemptOperations {
     const latest = (await store.list()).find(
       ({ binaryName, outcome }) => binaryName === record.binaryName && outcome !== 'rolled_back',
     );
-    return latest?.progress.staysDown
+    return latest?.progress.staysDown && latest.before.wantedRunning
       ? { ...record, before: { ...record.before, wantedRunning: true, crashed: true } }
       : record;
   }
