@@ -24,9 +24,11 @@ const STAND_IN = fileURLToPath(new URL('./cosmovisor-stand-in.ts', import.meta.u
 
 /**
  * A release is the machine's shell with its version as last line. `v1` hangs at the plan once the file `halt` exists.
+ * Every other version migrates the data, by adding its name to `data/state`.
  */
 const NODE_SCRIPT = `
 version=$(tail -n 1 /proc/$$/exe)
+[ $version = v1 ] || printf "$version;" >> data/state
 echo "start $version $(cat config/app.toml)" >> events
 trap 'echo "stop $version" >> events; exit 0' TERM
 [ $version = broken ] && exit 2
@@ -66,8 +68,9 @@ export class CosmovisorHost {
   /**
    * The host is removed when the test ends.
    * @param env settings of Cosmovisor
+   * @param backupDir `backup_dir`, relative to the home
    */
-  static async start(env: Readonly<Record<string, string>> = {}): Promise<CosmovisorHost> {
+  static async start(env: Readonly<Record<string, string>> = {}, backupDir?: string): Promise<CosmovisorHost> {
     const home = await mkdtemp(join(tmpdir(), 'hoodcloud-cosmovisor-'));
     const files = {
       ...COMMANDS,
@@ -80,6 +83,8 @@ export class CosmovisorHost {
     const host = await ProcessHost.make({
       install_path: join(home, 'cosmovisor/current/bin/chaind'),
       data_dir: home,
+      ...(backupDir !== undefined && { backup_dir: join(home, backupDir) }),
+      checkpoint: { min_free_gb: 0 },
       config_roots: [join(home, 'config')],
       runtime: {
         type: 'process',

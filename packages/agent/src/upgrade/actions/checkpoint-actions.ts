@@ -81,11 +81,11 @@ function savingSteps(attempt: Attempt): [UpgradeAction, UpgradeAction] {
   return [prepare, take];
 }
 
-async function hasCosmovisorSwitched(
-  { cosmovisor }: AttemptRecord,
-  { runtime, before }: ActionParams,
-): Promise<boolean> {
-  return cosmovisor !== undefined && (await runtime.status()).installedChecksum !== before.installedChecksum;
+async function hasCosmovisorSwitched({ cosmovisor }: AttemptRecord, params: ActionParams): Promise<boolean> {
+  if (cosmovisor === undefined) return false;
+  const { installedChecksum } = await params.runtime.status();
+  // An upgrade that was not staged may have begun after the switch.
+  return installedChecksum !== params.before.installedChecksum || installedChecksum === wantedChecksum(params);
 }
 
 /** @throws AgentError `no_checkpoint` if none is wanted */
@@ -107,10 +107,12 @@ function requestOf({ policy, record }: Attempt, { configFiles, before }: ActionP
 
 /** Unless a checkpoint is required, the upgrade goes on without one, and its step says why. */
 async function ifPossible(
-  { checkpoints, record: { attemptId, progress }, policy }: Attempt,
-  { signal, onProgress }: ActionParams,
+  { checkpoints, record, policy }: Attempt,
+  params: ActionParams,
   work: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
+  const { attemptId, progress } = record;
+  const { signal, onProgress } = params;
   const limit = AbortSignal.timeout(policy.timeoutMs);
   try {
     await work(AbortSignal.any([signal, limit]));
@@ -119,7 +121,8 @@ async function ifPossible(
       ? `saving the data took more than ${policy.timeoutMs / 1000} s`
       : describeError(error).message;
     await checkpoints.delete(attemptId); // at once, because the copy may have filled the disk
-    if (policy.mode === 'required') throw impossible(why);
+    // After Cosmovisor's switch, a refusal would start the old release on migrated data.
+    if (policy.mode === 'required' && !(await hasCosmovisorSwitched(record, params))) throw impossible(why);
     progress.whyNoCheckpoint = why;
     const step = progress.steps.findLast(({ state }) => state === 'intended');
     if (step !== undefined) step.errorMessage = `no checkpoint: ${why}`;

@@ -87,7 +87,9 @@ export function underCosmovisor(actions: readonly UpgradeAction[], fork: Fork): 
 /** @returns whether the new binary is installed and nothing is left that needs a stop */
 async function letCosmovisorSwitch(fork: Fork, params: ActionParams): Promise<boolean> {
   const { cosmovisor, planName, move } = fork;
-  if (await needsStoppedNode(fork.request, params)) {
+  // After the switch it is too late for a checkpoint, and a stop would only interrupt the migration.
+  const checkpoint = fork.request.checkpoint && (await isWantedInstalled(params)) ? null : fork.request.checkpoint;
+  if (await needsStoppedNode({ ...fork.request, checkpoint }, params)) {
     // Without a binary Cosmovisor finishes its backup and exits. With one it has to be stopped before it starts it.
     if (move !== null && !(await isPlaced(fork, params))) await awaitSwitch(cosmovisor, fork, params);
     return false;
