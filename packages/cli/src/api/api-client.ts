@@ -1,12 +1,15 @@
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type ServerSentEvent, serverSentEvents } from '@hoodcloud/contracts/http/event-stream';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { CliError } from '../core/cli-error.ts';
 import type { Credentials } from '../session/credentials-file.ts';
-import { apiError } from './problem.ts';
+import { ApiError, apiError } from './problem.ts';
 
 const TIMEOUT_MS = 30_000;
+/** A command of several requests, such as `create --start`, must not be left half done because one of them was shed. */
+const OVERLOAD_PAUSES_MS = [1_000, 2_000, 4_000, 8_000];
 
 /** Query parameters; undefined and null values are omitted. */
 export type Query = Readonly<Record<string, string | number | boolean | null | undefined>>;
@@ -84,8 +87,16 @@ export class ApiClient {
       ...(method !== 'GET' && { 'idempotency-key': randomUUID() }),
       ...(body !== undefined && { 'content-type': 'application/json' }),
     };
-    const response = await this.#send(method, path, { headers, signal, ...sent });
-    return (response.status === 204 ? undefined : await parsed(response)) as Answer;
+    for (let tries = 0; ; tries += 1) {
+      try {
+        const response = await this.#send(method, path, { headers, signal, ...sent });
+        return (response.status === 204 ? undefined : await parsed(response)) as Answer;
+      } catch (error) {
+        const pauseMs = OVERLOAD_PAUSES_MS[tries];
+        if (!(error instanceof ApiError && error.code === 'overloaded') || pauseMs === undefined) throw error;
+        await sleep(pauseMs, undefined, { signal: this.#interrupted });
+      }
+    }
   }
 
   async #send(method: string, path: string, init: RequestInit & { headers: object }): Promise<Response> {
