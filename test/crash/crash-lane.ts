@@ -270,6 +270,8 @@ export class CrashLane {
       if (kind === 'during-undo') return 1;
       if (this.adapter === 'docker') return SHORT_STEP_MIDDLE_MS;
     }
+    // discarding a download is so much faster than fetching it that the attempt would be over by then
+    if (kind === 'during-undo' && step === 'acquire_artifact') return 1;
     const opposite: Readonly<Record<string, string>> = { start_node: 'stop_node', stop_node: 'start_node' };
     const measured = kind === 'during-undo' ? (opposite[step] ?? step) : step;
     return Math.max(1, Math.floor((this.#stepTimes[measured] ?? 0) / 2));
