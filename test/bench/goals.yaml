@@ -49,8 +49,6 @@ goals:
       checkpoint_ratio_to_small_tables: relative to the same files with 80 MB
       full_copy_ratio_to_checkpoint: how much longer `cp -a` takes, a full copy like Cosmovisor's
       checkpoint_restore: time to check and restore it
-    missed: |
-      The saved result is from a machine with a load above 25 on two cores. Repeat it on an idle one.
   - what: Container downtime relative to `docker compose up -d`
     bench: swap
     goal: ≤ 1.0 with host networking, ≤ 0.45 with a published port
