@@ -14,7 +14,7 @@ export async function startReconcilerRole(parts: ProcessParts): Promise<RunningR
     );
   }
   const { notificationsFile } = config;
-  const channels = notificationsFile === null ? [] : await openChannels(notificationsFile, process.env);
+  const channels = notificationsFile === null ? [] : await openChannels(notificationsFile, process.env, log);
   const reconcilers = composeFeatures({ ...parts, channels }).flatMap((feature) => feature.reconcilers ?? []);
   const runner = new ReconcilerRunner({
     databaseUrl: config.databaseUrl,

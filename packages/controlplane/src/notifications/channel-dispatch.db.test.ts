@@ -213,3 +213,13 @@ it('backs off exponentially up to five minutes, with jitter', () => {
   ]);
   expect(pauseAfter(3, () => 0)).toBe(4000);
 });
+
+it('does not let a short Retry-After use up the tries faster than the backoff', async () => {
+  await registerChannels(database.db, [hook]);
+  await happen(1);
+  refuse = () => new DeliveryError('the webhook answered 429', { retryAfterMs: 0 });
+  const before = new Date();
+  await dispatch(hook)();
+  const { rows } = await database.pool.query('select next_attempt_at from notification_channels');
+  expect(rows[0].next_attempt_at - before).toBeGreaterThanOrEqual(pauseAfter(1, () => 0.5) / 2);
+});

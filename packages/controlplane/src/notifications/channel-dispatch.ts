@@ -112,7 +112,8 @@ async function handleFailure(
 ): Promise<void> {
   if (!(error instanceof DeliveryError)) throw error;
   const attempts = attemptsBefore + 1;
-  const pauseMs = error.retryAfterMs ?? pauseAfter(attempts);
+  // Chat services ask for delays below a second, which would use up all tries within one burst.
+  const pauseMs = Math.max(error.retryAfterMs ?? 0, pauseAfter(attempts));
   const seqs = events.map(({ seq }) => seq);
   const { name } = config;
   if (!error.permanent && attempts < config.max_attempts) {

@@ -2,7 +2,7 @@ import { EVENT_KINDS, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/common/ev
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { describe, expect, it } from 'vitest';
 import { pausedEvent } from '../testing/notifications/paused-event.ts';
-import { wants } from './channel-filter.ts';
+import { filterOf, wants } from './channel-filter.ts';
 
 const paused = pausedEvent({});
 
@@ -65,4 +65,11 @@ it('weighs the resolution of an incident as the incident', () => {
   const resolved = { ...paused, kind: 'incident_resolved', severity: 'info' } as const;
   expect(wants(filter, { ...resolved, data: { incident_severity: 'critical' } })).toBe(true);
   expect(wants(filter, { ...resolved, data: { incident_severity: 'warning' } })).toBe(false);
+});
+
+it.each(['incident_acknowledged', 'incident_resolved'])('a pager gets %s only for its own incidents', (kind) => {
+  const pager = filterOf({ type: 'pagerduty', min_severity: 'critical' });
+  const gets = (data: object) => wants(pager, { kind, severity: 'info', data });
+  expect([gets({ incident_severity: 'critical' }), gets({ incident_severity: 'warning' })]).toEqual([true, false]);
+  expect(gets({}), 'an event of release 0.1.0, which names no severity').toBe(true);
 });

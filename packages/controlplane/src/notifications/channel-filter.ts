@@ -5,7 +5,7 @@ import { calendarNews, isCalendarIncident } from './message/calendar-news.ts';
 
 export interface ChannelFilter extends Pick<SlackConfig, 'events' | 'chains' | 'min_severity'> {
   readonly type?: ChannelConfig['type'];
-  /** The severity applies only to opening an incident. A pager must hear of the end of whatever it was told. */
+  /** The severity is the incident's, so that a pager hears of the end of whatever it was told, and of nothing else. */
   readonly follows_incidents?: boolean;
 }
 
@@ -26,8 +26,9 @@ export function wants(filter: ChannelFilter, event: EventView): boolean {
   const { type, events, chains, min_severity, follows_incidents } = filter;
   if (events === undefined ? !isUsual(type, event) : events !== 'all' && !events.includes(event.kind)) return false;
   if (chains && (event.chain_profile_id === null || !chains.includes(event.chain_profile_id))) return false;
-  if (follows_incidents && event.kind !== 'incident_opened') return true;
-  return WEIGHT[isForPeople(type) ? severityOf(event) : event.severity] >= WEIGHT[min_severity];
+  // Events of release 0.1.0 do not name the incident's severity.
+  if (follows_incidents && event.kind !== 'incident_opened' && !event.data.incident_severity) return true;
+  return WEIGHT[follows_incidents || isForPeople(type) ? severityOf(event) : event.severity] >= WEIGHT[min_severity];
 }
 
 /** The kinds of which a channel that lists no events receives some or all. */

@@ -3,6 +3,7 @@ import { type ChannelConfig, notificationChannelsSchema } from '@hoodcloud/contr
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { readSecret, type SecretSource } from '@hoodcloud/contracts/network/secret-source';
 import { ConfigError } from '../config/config.ts';
+import type { Logger } from '../feature/feature.ts';
 import { discordChannel } from './channels/discord-channel.ts';
 import { emailChannel } from './channels/email-channel.ts';
 import { pagerDutyChannel } from './channels/pagerduty-channel.ts';
@@ -21,9 +22,13 @@ export interface OpenChannel {
  * Reads the channels file and the secrets that it refers to.
  * @throws ConfigError with the file, line and field, or with the channel whose secret is missing or invalid
  */
-export async function openChannels(file: string, env: NodeJS.ProcessEnv): Promise<OpenChannel[]> {
+export async function openChannels(
+  file: string,
+  env: NodeJS.ProcessEnv,
+  log?: Pick<Logger, 'warn'>,
+): Promise<OpenChannel[]> {
   const configs = await readConfigs(file);
-  return Promise.all(configs.map(async (config) => ({ config, channel: await openChannel(config, env) })));
+  return Promise.all(configs.map(async (config) => ({ config, channel: await openChannel(config, env, log) })));
 }
 
 async function readConfigs(file: string): Promise<ChannelConfig[]> {
@@ -36,7 +41,11 @@ async function readConfigs(file: string): Promise<ChannelConfig[]> {
   }
 }
 
-async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promise<NotificationChannel> {
+async function openChannel(
+  config: ChannelConfig,
+  env: NodeJS.ProcessEnv,
+  log?: Pick<Logger, 'warn'>,
+): Promise<NotificationChannel> {
   const secret = (source: SecretSource) =>
     readSecret(source, env).catch((error: Error) => {
       throw wrong(config.name, error.message);
@@ -64,7 +73,7 @@ async function openChannel(config: ChannelConfig, env: NodeJS.ProcessEnv): Promi
     }
     case 'telegram': {
       const token = await secret(config.token);
-      if (/^\d+:[\w-]+$/.test(token)) return telegramChannel(config, token);
+      if (/^\d+:[\w-]+$/.test(token)) return telegramChannel(config, token, log);
       throw wrong(config.name, 'the secret that token refers to must be a bot token: a number, a colon and a key');
     }
     case 'pagerduty': {

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { HookReceiver } from '../../testing/notifications/hook-receiver.ts';
 import { pausedEvent } from '../../testing/notifications/paused-event.ts';
 import { openChannels } from '../open-channels.ts';
@@ -24,6 +24,10 @@ beforeAll(async () => {
   receiver = await HookReceiver.start();
 });
 afterAll(() => Promise.all([receiver.stop(), rm(folder, { recursive: true })]));
+
+afterEach(() => {
+  receiver.answer = () => ({ status: 204 });
+});
 
 async function opened(fields: string, secret: string) {
   const file = join(folder, 'channels.yaml');
@@ -120,4 +124,50 @@ it.each([
   ['Discord’s address for Slack messages', () => discord(`${receiver.url}/slack`), /"ops": .*remove the suffix/],
 ])('refuses %s', async (_, open, complaint) => {
   await expect(open()).rejects.toThrow(complaint);
+});
+
+describe('a refusal that is about the channel', () => {
+  const refusal = (description: string, parameters?: object) => ({
+    status: 400,
+    text: JSON.stringify({ ok: false, error_code: 400, description: `Bad Request: ${description}`, parameters }),
+  });
+
+  it('follows a Telegram group that became a supergroup', async () => {
+    const moved = refusal('group chat was upgraded to a supergroup chat', { migrate_to_chat_id: -1009 });
+    receiver.answer = ({ body }) => (JSON.parse(body).chat_id === -1009 ? { status: 200 } : moved);
+    expect((await (await telegram())(saying('x'))).post.chat_id).toBe(-1009);
+  });
+
+  it("is avoided for Telegram's General topic, which must not be named", async () => {
+    const send = await opened(
+      `type: telegram, token: { env: S }, chat_id: 5, thread_id: 1, api_url: "${receiver.url}"`,
+      TOKEN,
+    );
+    expect((await send(saying('x'))).post).not.toHaveProperty('message_thread_id');
+  });
+
+  it.each([
+    [telegram, refusal('chat not found'), false],
+    [telegram, refusal('message thread not found'), false],
+    [telegram, refusal('not enough rights to send text messages to the chat'), false],
+    [telegram, refusal('message is too long'), true],
+    [() => opened('type: slack, url: { env: S }', receiver.url), { status: 410, text: 'channel_is_archived' }, false],
+    [pagerDuty, { status: 400, text: 'Invalid routing key' }, false],
+    [discord, { status: 400, text: '{"message": "Unknown Channel", "code": 10003}' }, false],
+  ])('keeps the message, unlike one about the message: %#', async (open, answer, permanent) => {
+    receiver.answer = () => answer;
+    await expect((await open())(saying('x'))).rejects.toMatchObject({ permanent });
+  });
+
+  it('stops the requests to a Discord webhook that was deleted', async () => {
+    const agents = [];
+    receiver.answer = ({ headers }) => {
+      agents.push(headers['user-agent']);
+      return { status: 404, text: '{"message": "Unknown Webhook", "code": 10015}' };
+    };
+    const send = await discord();
+    await expect(send(saying('x'))).rejects.toThrow('was deleted');
+    await expect(send(saying('x'))).rejects.toThrow('was deleted');
+    expect(agents).toEqual([expect.stringMatching(/^DiscordBot \(.+, .+\)$/)]);
+  });
 });

@@ -69,9 +69,12 @@ async function post(url: URL, body: string, headers: Record<string, string>, any
 
 /** These 4xx statuses are not about the message itself, so it is retried in case the receiver is fixed. */
 const TRIED_AGAIN = [401, 403, 404, 408, 409, 425, 429];
+/** How Telegram, Slack, Discord and PagerDuty say that the destination is wrong, whatever the message. */
+const ABOUT_THE_CHANNEL =
+  /(chat|thread) not found|(enough|no|administrator) rights|topic_(closed|deleted)|chat_(restricted|write_forbidden)|channel_is_archived|unknown channel|thread is (locked|archived)|invalid routing key/i;
 
 function refused({ status, retryAfter, text }: HookAnswer): DeliveryError {
-  const permanent = status >= 400 && status < 500 && !TRIED_AGAIN.includes(status);
+  const permanent = status >= 400 && status < 500 && !TRIED_AGAIN.includes(status) && !ABOUT_THE_CHANNEL.test(text);
   const what = status >= 300 && status < 400 ? `${status} (a redirect, which is not followed)` : String(status);
   // Telegram and Discord also give the delay in the body, Discord with a fraction.
   const seconds = Number(retryAfter ?? /"retry_after":\s*([\d.]+)/.exec(text)?.[1]);
