@@ -1,4 +1,4 @@
-import { type ClientRequest, request as httpRequest } from 'node:http';
+import { type Agent, type ClientRequest, request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
 import { hostOf } from './proxy-settings.ts';
@@ -23,16 +23,11 @@ export class ProxyRefusedError extends Error {
 export async function startRequest(url: URL, options: RequestOptions, proxy: URL | null): Promise<ClientRequest> {
   const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
   if (proxy === null) return send(url, options);
-  // Loaded on first use, because most hosts have no proxy.
-  const ProxyAgent =
-    url.protocol === 'https:'
-      ? (await import('https-proxy-agent')).HttpsProxyAgent
-      : (await import('http-proxy-agent')).HttpProxyAgent;
   // Until the tunnel is open the request has no socket, so neither its signal nor its timeout would end the wait.
   const connecting = new AbortController();
   const request = send(url, {
     ...options,
-    agent: new ProxyAgent(proxy, { signal: connecting.signal }),
+    agent: await proxyAgent(url, proxy, connecting.signal),
     // For a URL with an IP address, the library would compare the certificate with the proxy's name.
     checkServerIdentity: (_, certificate) => checkServerIdentity(hostOf(url), certificate),
   });
@@ -50,4 +45,13 @@ export async function startRequest(url: URL, options: RequestOptions, proxy: URL
     if (statusCode !== 200) request.destroy(new ProxyRefusedError(proxy, url, statusCode));
   });
   return request;
+}
+
+/** An agent for requests to the URL's scheme. The libraries are loaded on first use, because most hosts have no proxy. */
+export async function proxyAgent(url: URL, proxy: URL, signal?: AbortSignal): Promise<Agent> {
+  const ProxyAgent =
+    url.protocol === 'https:'
+      ? (await import('https-proxy-agent')).HttpsProxyAgent
+      : (await import('http-proxy-agent')).HttpProxyAgent;
+  return new ProxyAgent(proxy, { ...(signal && { signal }) });
 }

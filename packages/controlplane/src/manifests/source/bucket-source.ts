@@ -1,5 +1,8 @@
+import type { Agent } from 'node:http';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { readAtMost } from '@hoodcloud/contracts/common/read-input-file';
+import { proxyAgent } from '@hoodcloud/contracts/network/proxied-request';
+import { proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { BucketSettings } from '../../config/bucket-settings.ts';
 import {
@@ -88,13 +91,14 @@ export class BucketSource implements ConfigSource {
   /** The SDK is large, so only a process that reads the bucket loads it. */
   #open(): Promise<{ readonly sdk: Sdk; readonly client: S3Client }> {
     const { endpoint, pathStyle, region, credentials } = this.#settings;
-    this.#opened ??= import('./s3-sdk.ts').then((sdk) => ({
+    this.#opened ??= import('./s3-sdk.ts').then(async (sdk) => ({
       sdk,
       client: new sdk.S3Client({
         region,
         forcePathStyle: pathStyle,
         followRegionRedirects: true,
         maxAttempts: 2,
+        requestHandler: await agentsFor(new URL(endpoint ?? `https://s3.${region}.amazonaws.com`)),
         ...(endpoint !== null && { endpoint }),
         ...(credentials !== null && { credentials: { ...credentials } }),
       }),
@@ -108,4 +112,12 @@ export class BucketSource implements ConfigSource {
     const cause = name === 'AbortError' ? 'timeout' : (code ?? (name === 'Error' ? message.split('\n')[0] : name));
     return new SourceUnavailableError(`${this.name} cannot be read (${cause})`);
   }
+}
+
+/** The SDK reads no proxy variable by itself. */
+async function agentsFor(url: URL): Promise<{ httpAgent?: Agent; httpsAgent?: Agent }> {
+  const proxy = proxyFor(url);
+  return proxy === null
+    ? {}
+    : { [url.protocol === 'https:' ? 'httpsAgent' : 'httpAgent']: await proxyAgent(url, proxy) };
 }
