@@ -50,7 +50,9 @@ chains:
     url: "" # s3://BUCKET/PREFIX
     endpoint: "" # for a server other than AWS
     region: ""
-    existingSecret: "" # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; empty to use the service account's role
+    # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Leave it empty to use the service account's role, through a web
+    # identity or EKS Pod Identity. The node's instance role also needs port 80 in networkPolicy.extraEgressPorts.
+    existingSecret: ""
 
 manualRollouts: deny # `allow` accepts a URL and checksum without a manifest
 notificationChannels: [] # the `channels` of notifications.yaml

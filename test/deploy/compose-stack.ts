@@ -1,5 +1,7 @@
+import { writeManifest } from '../e2e/stack/chain-folder.ts';
 import { ComposeProject } from './compose-project.ts';
 import { DeployedFleet } from './deployed-fleet.ts';
+import { conclude, scene } from './scene-report.ts';
 import {
   memoryOfRoles,
   restoreAfterTheEnd,
@@ -11,17 +13,6 @@ import {
 
 // Usage: tsx test/deploy/compose-stack.ts DOCKER-COMPOSE
 const [compose = ''] = process.argv.slice(2);
-const began = Date.now();
-let passed = 0;
-
-async function scene<T>(name: string, play: () => Promise<T>): Promise<T> {
-  const start = Date.now();
-  const result = await play();
-  passed += 1;
-  const seconds = (since: number) => ((Date.now() - since) / 1000).toFixed(0);
-  console.log(`✓ ${name} (${seconds(start)} s; ${seconds(began)} s since the start)`);
-  return result;
-}
 
 let project: ComposeProject | undefined;
 let fleet: DeployedFleet | undefined;
@@ -32,7 +23,17 @@ try {
   project = stack;
   console.log(await sizeOfImage(stack));
   await scene('the compose file starts, every service healthy', () => stack.compose('up', '-d', '--wait'));
-  const nodes = await scene('two agents join by TLS', () => DeployedFleet.join(stack));
+  DeployedFleet.writeChain(stack.chains);
+  const nodes = await scene('two agents join by TLS', () =>
+    DeployedFleet.join({
+      apiUrl: `http://${stack.host.ip}:8080`,
+      gateway: `${stack.host.ip}:9090`,
+      authority: stack.authority,
+      addManifest: async (manifest) => writeManifest(stack.chains, manifest),
+      createApiKey: () =>
+        stack.compose('exec', '-T', 'api', '/usr/bin/node', 'hoodcloud.mjs', 'create-api-key', 'test'),
+    }),
+  );
   fleet = nodes;
   await scene('a rollout over both completes', () => rolloutCompletes(nodes));
   await scene('each role is replaced by the next release while a node is stopping', () =>
@@ -45,13 +46,12 @@ try {
     restoreAfterTheEnd(stack, nodes),
   );
   console.log(await memoryOfRoles(stack));
-  console.log(`${passed} passed, 0 failed`);
+  conclude(0);
 } catch (error) {
   console.error(error);
   console.error(await project?.compose('ps', '-a').catch(String));
   console.error(await project?.compose('logs', '--tail', '25').catch(String));
-  console.log(`${passed} passed, 1 failed`);
-  process.exitCode = 1;
+  conclude(1);
 } finally {
   await fleet?.dispose();
   await project?.dispose();

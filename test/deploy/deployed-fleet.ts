@@ -5,24 +5,33 @@ import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { until } from '@hoodcloud/testkit/until';
-import { manifestFor, writeChain, writeManifest } from '../e2e/stack/chain-folder.ts';
+import { type ManifestFields, manifestFor, writeChain } from '../e2e/stack/chain-folder.ts';
 import { Hoodctl } from '../e2e/stack/hoodctl.ts';
 import { MetricsExporter } from '../e2e/stack/metrics-exporter.ts';
 import { bundlePrograms, type Programs } from '../e2e/stack/programs.ts';
 import { NODE_TYPE, TinyHost } from '../e2e/stack/tiny-host.ts';
 import { type TinyRelease, tinyRelease } from '../e2e/stack/tiny-release.ts';
-import type { ComposeProject } from './compose-project.ts';
 
 const CHAIN = 'deployed';
 /** An attempt whose workflow is lost is resumed after ten minutes without activity. */
 const LONG_MS = 900_000;
 
+export interface Deployment {
+  readonly apiUrl: string;
+  /** host:port */
+  readonly gateway: string;
+  /** The file with the gateway's CA. */
+  readonly authority: string;
+  createApiKey(): Promise<string>;
+  addManifest(manifest: ManifestFields, hoodctl: Hoodctl): Promise<unknown>;
+}
+
 /**
- * Two agents with tiny nodes that joined the control plane of a compose project by TLS, and an operator with hoodctl.
+ * Two agents with tiny nodes that joined a deployed control plane by TLS, and an operator with hoodctl.
  */
 export class DeployedFleet {
   readonly hosts: readonly TinyHost[];
-  readonly #project: ComposeProject;
+  readonly #project: Deployment;
   readonly #programs: Programs;
   readonly #hoodctl: Hoodctl;
   readonly #artifacts: ArtifactServer;
@@ -30,7 +39,7 @@ export class DeployedFleet {
   readonly #folder: string;
 
   private constructor(parts: {
-    readonly project: ComposeProject;
+    readonly project: Deployment;
     readonly programs: Programs;
     readonly hoodctl: Hoodctl;
     readonly artifacts: ArtifactServer;
@@ -43,7 +52,7 @@ export class DeployedFleet {
     this.#exporter = parts.exporter;
     this.#folder = mkdtempSync(join(tmpdir(), 'hoodcloud-deployed-'));
     const plane = {
-      gateway: `${parts.project.host.ip}:9090`,
+      gateway: parts.project.gateway,
       hoodctl: parts.hoodctl,
       authority: parts.project.authority,
     };
@@ -51,27 +60,22 @@ export class DeployedFleet {
     this.hosts = ['node-1', 'node-2'].map((name) => new TinyHost(hostParts, CHAIN, name));
   }
 
+  /** Writes the chain's files, which the control plane must have before the hosts join. */
+  static writeChain(configDir: string): void {
+    writeChain(configDir, CHAIN, { known: [tinyRelease('v1')], budgets: { stop_seconds: 600 } });
+  }
+
   /** Joins the hosts, running v1. */
-  static async join(project: ComposeProject): Promise<DeployedFleet> {
-    const created = await project.compose(
-      'exec',
-      '-T',
-      'api',
-      '/usr/bin/node',
-      'hoodcloud.mjs',
-      'create-api-key',
-      'test',
-    );
+  static async join(project: Deployment): Promise<DeployedFleet> {
+    const created = await project.createApiKey();
     const [programs, artifacts, exporter] = await Promise.all([
       bundlePrograms(),
       ArtifactServer.listen(),
       MetricsExporter.listen(),
     ]);
-    const url = `http://${project.host.ip}:8080`;
-    const hoodctl = new Hoodctl(programs.hoodctl, { url, apiKey: created.trim() });
+    const hoodctl = new Hoodctl(programs.hoodctl, { url: project.apiUrl, apiKey: created.trim() });
     const fleet = new DeployedFleet({ project, programs, hoodctl, artifacts, exporter });
     const before = tinyRelease('v1');
-    writeChain(project.chains, CHAIN, { known: [before], budgets: { stop_seconds: 600 } });
     for (const host of fleet.hosts) {
       host.install(before);
       await host.join();
@@ -91,14 +95,14 @@ export class DeployedFleet {
   /** Creates a rollout over both hosts, one after the other, and starts it. @returns its id */
   async roll(release: TinyRelease): Promise<string> {
     const url = this.#artifacts.publish(`${CHAIN}/${release.version}`, release.content);
-    const upgrade = writeManifest(this.#project.chains, manifestFor(CHAIN, release, url));
+    await this.#project.addManifest(manifestFor(CHAIN, release, url), this.#hoodctl);
     const words = [
       '--chain',
       CHAIN,
       '--type',
       NODE_TYPE,
       '--upgrade',
-      upgrade,
+      release.version,
       '--strategy',
       'rolling',
       '--batch-size',

@@ -15,6 +15,8 @@ const PACKAGES = {
   helm: { name: 'kubernetes-helm', oldest: '3.14' },
   etcd: { name: 'etcd', oldest: '3.4' },
   'kube-apiserver': { name: 'kubernetes-server', oldest: '1.30' },
+  kubelet: { name: 'kubernetes-node', oldest: '1.30' },
+  kubectl: { name: 'kubernetes-client', oldest: '1.30' },
 };
 const READY_WITHIN_MS = 600_000;
 

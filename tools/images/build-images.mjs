@@ -24,7 +24,7 @@ export async function buildImages(names, env = process.env) {
 }
 
 /** The files of the build context, by name. */
-async function controlPlaneFiles() {
+export async function controlPlaneFiles() {
   const complaint = await buildControlPlane();
   if (complaint !== undefined) throw new SetupError(complaint, 'fix the errors above.');
   return {

@@ -9,7 +9,7 @@ serviceAccountName: {{ include "hoodcloud.serviceAccount" .root | quote }}
 {{ end -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-terminationGracePeriodSeconds: {{ ternary 60 30 (eq .role "worker") }}
+terminationGracePeriodSeconds: {{ ternary 60 35 (eq .role "worker") }}
 securityContext: {{ toJson $values.podSecurityContext }}
 {{- with $values.imagePullSecrets }}
 imagePullSecrets:
@@ -56,6 +56,10 @@ containers:
       {{- if eq .role "gateway" }}
       - { name: agents, containerPort: 9090 }
       {{- end }}
+    {{- if has .role (list "api" "gateway") }}
+    {{- /* A Service goes on sending connections for a moment after a pod was told to stop. */}}
+    lifecycle: { preStop: { sleep: { seconds: 5 } } }
+    {{- end }}
     {{- /* Without Postgres a role is unready but is not restarted: it reconnects by itself. */}}
     startupProbe: { httpGet: { path: /health, port: {{ $status }} }, periodSeconds: 2, failureThreshold: 60 }
     readinessProbe: { httpGet: { path: /readyz, port: {{ $status }} }, periodSeconds: 5, timeoutSeconds: 5 }

@@ -24,6 +24,11 @@ spec:
       ports: [{ port: status }]
   egress:
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+    {{- if and .Values.chains.s3.url (not .Values.chains.s3.existingSecret) }}
+    {{- /* EKS Pod Identity hands out the role's credentials here, over plain HTTP. */}}
+    - to: [{ ipBlock: { cidr: 169.254.170.23/32 } }, { ipBlock: { cidr: "fd00:ec2::23/128" } }]
+      ports: [{ port: 80 }]
+    {{- end }}
     - ports:
         {{- range uniq $ports }}
         - port: {{ . }}

@@ -18,7 +18,7 @@ spec:
       serviceAccountName: hoodcloud
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 35
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -42,6 +42,8 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          # A Service goes on sending connections for a moment after a pod was told to stop.
+          lifecycle: { preStop: { exec: { command: [/usr/bin/node, -e, "setTimeout(() => {}, 5000)"] } } }
           # Without Postgres a role is unready but is not restarted: it reconnects by itself.
           startupProbe: { httpGet: { path: /health, port: http }, periodSeconds: 2, failureThreshold: 60 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 5, timeoutSeconds: 5 }

@@ -43,6 +43,7 @@ spec:
     - to: [{ namespaceSelector: {}, podSelector: { matchLabels: { k8s-app: kube-dns } } }]
       ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     # Postgres, PgBouncer, Temporal, NATS. For other ports, edit egress-ports.yaml in your overlay.
+    # An S3 bucket that is read through EKS Pod Identity or an instance role needs port 80 there.
     - ports: [{ port: 5432 }, { port: 6432 }, { port: 7233 }, { port: 4222 }]
 ---
 # Notifications and traces use HTTPS, SMTP and OTLP. The JWT issuer's keys are fetched over HTTPS.

@@ -119,7 +119,7 @@ export function chainsOf(tier) {
 }
 
 /** Installs the packages if we are allowed to. Otherwise a test that needs one fails with its own message. */
-async function preparePackages(packages) {
+export async function preparePackages(packages) {
   const missing = missingPackages(packages);
   const mayInstall = process.platform === 'linux' && process.getuid() === 0 && findOnPath('apt-get') !== undefined;
   if (missing.length === 0 || !mayInstall) return undefined;
