@@ -17,3 +17,12 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test(
+  'the rules also hold with a seed that has not been tried, which a failure names',
+  () => {
+    const seed = Math.floor(Math.random() * 1_000_000);
+    expect(simulateFleets({ seed, steps: 10_000, mostNodes: 100 }).steps).toBeGreaterThanOrEqual(10_000);
+  },
+  TIMEOUT_MS,
+);
