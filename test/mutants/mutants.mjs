@@ -316,8 +316,8 @@ export const MUTANTS = [
     name: 'creator-approves',
     guarantee: "With two-person approval, a rollout's creator cannot approve it through a key that they created.",
     file: `${CONTROL_PLANE}/auth/same-person.ts`,
-    find: ' || (await made(db, first, second)) || (await made(db, second, first))',
-    replace: '',
+    find: 'isBehind(first, second) || isBehind(second, first)',
+    replace: 'one === other',
     test: `${CONTROL_PLANE}/rollouts/control/second-person.db.test.ts`,
   },
 ];

@@ -47,6 +47,7 @@ export const EVENT_KINDS = [
   'incident_resolved',
   'api_key_created',
   'api_key_revoked',
+  'api_key_confirmed',
   'enrollment_token_created',
   'enrollment_token_revoked',
   'scope_granted',

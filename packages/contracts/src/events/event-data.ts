@@ -213,6 +213,7 @@ export const EVENT_DATA = {
     scopes: z.array(keyScopeSchema).describe('The scopes that the key was created with.'),
     reason: why,
   }),
+  api_key_confirmed: z.object({ name: z.string().describe('The key that now counts as a person of its own.') }),
   api_key_revoked: z.object({ name: z.string().describe('The name of the revoked key.') }),
   enrollment_token_created: z.object({
     expires_at: z.iso.datetime().describe('When the token expires.'),

@@ -51,6 +51,7 @@ export const EVENT_SUBJECTS = {
   incident_acknowledged: 'events.incident.{incidentID}.acknowledged',
   incident_resolved: 'events.incident.{incidentID}.resolved',
   api_key_created: 'events.api_key.{apiKeyID}.created',
+  api_key_confirmed: 'events.api_key.{apiKeyID}.confirmed',
   api_key_revoked: 'events.api_key.{apiKeyID}.revoked',
   enrollment_token_created: 'events.enrollment_token.{tokenID}.created',
   enrollment_token_revoked: 'events.enrollment_token.{tokenID}.revoked',

@@ -1,7 +1,7 @@
 import { scopeSchema } from '@hoodcloud/contracts/http/scopes';
 import { Command } from 'commander';
 import manifest from '../../package.json' with { type: 'json' };
-import { createApiKey } from '../auth/api-keys.ts';
+import { confirmApiKey, createApiKey } from '../auth/api-keys.ts';
 import { grantScope } from '../auth/scope-grants.ts';
 import { type Config, ConfigError, readConfig, readDevConfig } from '../config/config.ts';
 import { configReference } from '../config/config-reference.ts';
@@ -61,6 +61,17 @@ export function hoodcloudProgram(provideStores: ProvideStores = () => Promise.re
       withDatabase(async (db) => {
         const { key } = await createApiKey(db, { name, createdBy: ACTOR });
         process.stdout.write(`${key}\n`);
+      }),
+    );
+
+  program
+    .command('confirm-api-key <name>')
+    .description('confirm that someone other than its creator holds a key, so that it counts as a second person')
+    .action((name: string) =>
+      withDatabase(async (db) => {
+        const found = await db.transaction().execute((tx) => confirmApiKey(tx, name, ACTOR));
+        if (!found) program.error(`There is no valid key ${JSON.stringify(name)}. See: hoodctl api-key list`);
+        process.stdout.write('The key now counts as a person of its own.\n');
       }),
     );
 

@@ -63,6 +63,29 @@ export async function revokeApiKey(db: Db, id: string, actor: string): Promise<v
   await appendEvent(db, { kind: 'api_key_revoked', subjectType: 'api_key', subjectId: id, actor, data });
 }
 
+/**
+ * Lets a key count as a person of its own in two-person rules. No route may call this: an admin would confirm their own.
+ * @returns false if there is no valid key of that name
+ */
+export async function confirmApiKey(db: Db, name: string, actor: string): Promise<boolean> {
+  const row = await db
+    .updateTable('api_keys')
+    .set({ holder: 'confirmed' })
+    .where('name', '=', name)
+    .where('revoked_at', 'is', null)
+    .returning('id')
+    .executeTakeFirst();
+  if (!row) return false;
+  await appendEvent(db, {
+    kind: 'api_key_confirmed',
+    subjectType: 'api_key',
+    subjectId: row.id,
+    actor,
+    data: { name },
+  });
+  return true;
+}
+
 /** Ignores scopes that only an older or newer release knows, so they grant nothing. */
 export function knownScopes(stored: readonly string[]): KeyScope[] {
   return KEY_SCOPES.filter((scope) => stored.includes(scope));

@@ -7,23 +7,40 @@ export function isPerson(actor: string): boolean {
   return actor.startsWith('key:') || actor.startsWith('user:');
 }
 
+/** Follows a refusal, for teams in which one admin hands out the keys. */
+export const SAME_PERSON_ADVICE =
+  'A key counts as whoever created it. If someone else holds it, run this on the server: hoodcloud confirm-api-key NAME';
+
 /**
- * Whether both actors may be the same person: they are equal, or one is an API key that the other created, directly or
- * through other keys. The creator of a key has seen its secret. A policy counts as its author.
+ * Whether both actors may be the same person. The creator of a key has seen its secret, so a key counts as its creator,
+ * directly or through other keys, unless it was confirmed on the server. A policy counts as its author.
  */
 export async function isSamePerson(db: Db, one: string, other: string): Promise<boolean> {
-  const [first, second] = [policyAuthorOf(one) ?? one, policyAuthorOf(other) ?? other];
-  return first === second || (await made(db, first, second)) || (await made(db, second, first));
+  const first = await lineageOf(db, policyAuthorOf(one) ?? one);
+  const second = await lineageOf(db, policyAuthorOf(other) ?? other);
+  return isBehind(first, second) || isBehind(second, first);
 }
 
-/** Whether `maker` created the key `actor`, directly or through other keys. */
-async function made(db: Db, maker: string, actor: string): Promise<boolean> {
-  const { rows } = await sql<{ found: boolean }>`
-    with recursive makers(actor) as (
-      select created_by from api_keys where 'key:' || name = ${actor}
+interface Ancestor {
+  readonly actor: string;
+  /** It is reached through a key of an earlier release, which is assumed to have been handed to someone else. */
+  readonly distant: boolean;
+}
+
+function isBehind(one: readonly Ancestor[], other: readonly Ancestor[]): boolean {
+  return one.some(({ actor, distant }) => !distant && other.some((ancestor) => ancestor.actor === actor));
+}
+
+/** The actor, and the users and keys that may know its secret. */
+async function lineageOf(db: Db, actor: string): Promise<Ancestor[]> {
+  const { rows } = await sql<Ancestor>`
+    with recursive lineage(actor, distant) as (
+      select ${actor}::text, false
       union
-      select k.created_by from api_keys k join makers m on 'key:' || k.name = m.actor
+      select k.created_by, l.distant or k.holder = 'assumed'
+        from api_keys k join lineage l on 'key:' || k.name = l.actor
+       where k.holder <> 'confirmed'
     )
-    select exists (select from makers where actor = ${maker}) as found`.execute(db);
-  return rows[0]?.found ?? false;
+    select actor, distant from lineage`.execute(db);
+  return rows.filter((row) => row.actor === actor || isPerson(row.actor));
 }

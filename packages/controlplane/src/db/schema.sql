@@ -112,9 +112,11 @@ create table api_keys (
   created_at timestamp with time zone default now() not null,
   last_used_at timestamp with time zone,
   revoked_at timestamp with time zone,
+  holder text default 'creator'::text not null,
   constraint api_keys_name_key UNIQUE (name),
   constraint api_keys_secret_hash_key UNIQUE (secret_hash),
-  constraint api_keys_pkey PRIMARY KEY (id)
+  constraint api_keys_pkey PRIMARY KEY (id),
+  constraint api_keys_holder_check CHECK ((holder = ANY (ARRAY['creator'::text, 'confirmed'::text, 'assumed'::text])))
 );
 
 create table calendar_feed_times (

@@ -77,7 +77,9 @@ function headline({ needs, reasons }: ApprovalView): string {
 
 function whoMay({ needs, two_person_approval: two, created_by: creator }: ApprovalView): string {
   if (needs !== 'approve') return 'anyone with the operate scope';
-  return two ? `a second person: neither ${creator} nor the creator of that key` : 'anyone with the operate scope';
+  return two
+    ? `a second person: neither ${creator} nor the creator of that key, with any of their keys`
+    : 'anyone with the operate scope';
 }
 
 const WANTED = { approve: 'approve_canary', decide: 'resume', start: 'start' } as const;

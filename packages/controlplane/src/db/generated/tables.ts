@@ -84,6 +84,7 @@ export interface ApiKeysTable {
   created_at: Generated<Date>;
   last_used_at: Date | null;
   revoked_at: Date | null;
+  holder: Generated<'creator' | 'confirmed' | 'assumed'>;
 }
 
 export interface CalendarFeedTimesTable {

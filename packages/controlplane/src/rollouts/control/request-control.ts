@@ -5,7 +5,7 @@ import { startApprovalDue } from '@hoodcloud/domain/rollout/gates/trust';
 import { isFailure } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
-import { isSamePerson } from '../../auth/same-person.ts';
+import { isSamePerson, SAME_PERSON_ADVICE } from '../../auth/same-person.ts';
 import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { appendEvent } from '../../events/append-event.ts';
@@ -103,7 +103,7 @@ export async function requestControl(tx: Db, sources: RolloutSources, order: Con
 async function refuseSamePerson(tx: Db, rollout: RolloutRow, actor: string): Promise<void> {
   const { created_by: creator } = rollout;
   if (!(await isSamePerson(tx, creator, actor))) return;
-  const message = `A second person is required: ${creator} created the rollout, and ${actor} counts as the same person. Someone else must approve it.`;
+  const message = `A second person is required: ${creator} created the rollout, and ${actor} counts as the same person. Someone else must approve it.${creator === actor ? '' : ` ${SAME_PERSON_ADVICE}`}`;
   throw new ControlRefusedError('approve_canary', { code: 'second_person_needed', message });
 }
 

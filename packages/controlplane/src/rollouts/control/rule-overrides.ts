@@ -1,7 +1,7 @@
 import type { RolloutOverrides } from '@hoodcloud/contracts/http/policies';
 import { type HeldRule, heldRules } from '@hoodcloud/domain/rollout/gates/held-rules';
 import { DomainError } from '@hoodcloud/domain/state/errors';
-import { isSamePerson } from '../../auth/same-person.ts';
+import { isSamePerson, SAME_PERSON_ADVICE } from '../../auth/same-person.ts';
 import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { appendEvent } from '../../events/append-event.ts';
@@ -26,7 +26,7 @@ export class SecondPersonNeededError extends DomainError {
   constructor(rule: string, first: string, actor: string) {
     super(
       'second_person_needed',
-      `A second person is required: ${first} has already overridden ${rule}, and ${actor} counts as the same person. Someone else must confirm the override.`,
+      `A second person is required: ${first} has already overridden ${rule}, and ${actor} counts as the same person. Someone else must confirm the override.${first === actor ? '' : ` ${SAME_PERSON_ADVICE}`}`,
       { rule },
     );
   }
@@ -75,7 +75,6 @@ export async function overrideRule(tx: Db, chains: ChainLimits, order: OverrideR
   await wakeRollout(tx, rolloutId);
 }
 
-/** Two actors count as the same person if they are identical or one created the other's key. */
 async function refuseSamePerson(tx: Db, { rolloutId, rule, actor }: OverrideRequest, now: Date): Promise<void> {
   const standing = await tx
     .selectFrom('rule_overrides')

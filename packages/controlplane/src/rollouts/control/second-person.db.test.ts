@@ -1,7 +1,7 @@
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createApiKey } from '../../auth/api-keys.ts';
+import { confirmApiKey, createApiKey } from '../../auth/api-keys.ts';
 import { ApiFixture, TEST_PROFILE } from '../../testing/http/api-fixture.ts';
 import { storeSignalledControls } from '../store/signalled-controls.ts';
 
@@ -15,6 +15,12 @@ beforeAll(async () => {
     ['alices-other', 'key:alice'],
     ['alices-third', 'key:alices-other'],
     ['bob', 'system:command-line'],
+    ['left', 'user:admin'],
+    ['right', 'user:admin'],
+    ['rights-other', 'key:right'],
+    ['handed-over', 'key:alice'],
+    ['old-left', 'key:bob'],
+    ['old-right', 'key:bob'],
   ] as const) {
     keys[name] = (await createApiKey(api.database.db, { name, createdBy, scopes: ['operate'] })).key;
   }
@@ -22,7 +28,7 @@ beforeAll(async () => {
 afterAll(() => api.dispose());
 
 /** A breaking rollout that alice created and whose canary has ended. */
-async function waiting(columns: { two_person_approval: boolean }): Promise<string> {
+async function waiting(columns: { two_person_approval: boolean; created_by?: string }): Promise<string> {
   const { db } = api.database;
   await db.deleteFrom('active_chains').execute();
   await db.updateTable('rollouts').set({ status: 'canceled' }).execute();
@@ -50,6 +56,31 @@ it.each(['alice', 'alices-other', 'alices-third'])(
     expect(answer.body.detail).toContain('key:alice created the rollout');
   },
 );
+
+const statusOf = async (creator: string, approver: string) =>
+  (await approve(await waiting({ two_person_approval: true, created_by: creator }), approver)).status;
+
+it.each([
+  ['key:left', 'right'],
+  ['key:left', 'rights-other'],
+  ['policy:nightly (key:left)', 'right'],
+])('keys that one admin created are one person: %s and %s', async (creator, approver) => {
+  expect(await statusOf(creator, approver)).toBe(409);
+});
+
+it('a key counts as a person of its own once that is confirmed on the server', async () => {
+  expect(await statusOf('key:alice', 'handed-over')).toBe(409);
+  expect(await confirmApiKey(api.database.db, 'handed-over', 'system:command-line')).toBe(true);
+  expect(await statusOf('key:alice', 'handed-over')).toBe(200);
+  expect(await statusOf('key:alices-other', 'handed-over')).toBe(200);
+  expect(await confirmApiKey(api.database.db, 'nobody', 'system:command-line')).toBe(false);
+});
+
+it('keys from an earlier release still count as two, but not beside their creator', async () => {
+  await api.database.pool.query("update api_keys set holder = 'assumed' where name like 'old-%'");
+  expect(await statusOf('key:old-left', 'old-right')).toBe(200);
+  expect(await statusOf('key:bob', 'old-right')).toBe(409);
+});
 
 it('a second person can approve', async () => {
   expect((await approve(await waiting({ two_person_approval: true }), 'bob')).status).toBe(200);
