@@ -1,7 +1,7 @@
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { UNKNOWN } from './commands/shell-words.ts';
-import type { DiscoveredComponent, Discovery, Layout, Question } from './rules/findings.ts';
+import type { DiscoveredComponent, Discovery, HealthSource, Layout, Question } from './rules/findings.ts';
 
 const LAYOUTS: Readonly<Record<Layout, string>> = {
   file: 'binary',
@@ -49,7 +49,7 @@ export function isRefusal({ choices }: Question): boolean {
   return choices?.join() === 'no';
 }
 
-function componentLines({ name, preset, version, layout, services, config }: DiscoveredComponent): string[] {
+function componentLines({ name, preset, version, layout, services, config, health }: DiscoveredComponent): string[] {
   const row = (label: string, value: string): string => `    ${label.padEnd(9)}${value}`;
   return [
     `  ${name} ${version ?? '(version unknown)'}, ${preset === null ? 'no preset' : `preset ${preset}`}`,
@@ -58,7 +58,13 @@ function componentLines({ name, preset, version, layout, services, config }: Dis
     row('data', config.data_dir),
     ...Object.entries(config.endpoints ?? {}).map(([label, { url }]) => row(label, url)),
     ...(config.metrics_url === undefined ? [] : [row('metrics', config.metrics_url)]),
+    ...(health === undefined ? [] : [row('health', healthText(health))]),
   ];
+}
+
+function healthText({ like, page, ...values }: HealthSource): string {
+  if (like !== undefined) return `the probes of the preset ${like}`;
+  return `${Object.values(values).join(', ')}${page === undefined ? '' : ` from GET ${page}`}`;
 }
 
 function questionLines(question: Question): string[] {

@@ -71,7 +71,7 @@ function processOf({ line, listens = [], ...rest }: RecordedProcess, env: Proces
   const argv = splitQuoted(line);
   const sockets = listens.flatMap((text) => addressOf(String(text)) ?? []);
   return {
-    ...{ pid: 100, exe: argv[0] ?? '', argv, env, cwd: '/', account: ACCOUNT },
+    ...{ pid: 100, parent: 100, exe: argv[0] ?? '', argv, env, cwd: '/', account: ACCOUNT },
     ...{ isReplaced: false, ageMs: 3_600_000, openFiles: [], ...rest },
     listens: sockets.map(({ host, port }) => ({ address: host || '0.0.0.0', port })),
   };

@@ -1,23 +1,37 @@
 import { Document, isSeq, parseDocument } from 'yaml';
 import { parseYamlFile } from '../files/yaml-file.ts';
 import { extendedProfileSchema } from './extended-profile.ts';
+import { type FoundHealth, rulesOfFoundHealth } from './found-health.ts';
+import { NODE_TYPES } from './preset.ts';
 
 /** A component that a host runs. */
 export interface PresetComponent {
   /** Its `binary_name`. */
   readonly name: string;
+  /** Empty for a client without one, which needs `health`. */
   readonly preset: string;
+  readonly health?: FoundHealth | undefined;
   readonly artifactKind: 'file' | 'image';
   readonly knownVersions?: readonly { readonly version: string; readonly checksum: string }[];
 }
 
 /**
- * The profile.yaml of a chain whose components all follow presets. Such a chain needs no runtime.yaml.
+ * The profile.yaml of a chain whose components follow presets or have discovered health rules. Such a chain needs no runtime.yaml.
  * @param components the first one that has a height gives the chain's
  * @throws FileFormatError for an unknown preset or an invalid name
  */
 export function profileFromPresets(chainProfileId: string, components: readonly PresetComponent[]): string {
-  const document = new Document({ chain_profile_id: chainProfileId, binaries: components.map(entryOf) });
+  const [first] = components;
+  const found =
+    first && components.every(({ preset }) => preset === '') && rulesOfFoundHealth(first.name, first.health);
+  const document = new Document(
+    {
+      chain_profile_id: chainProfileId,
+      binaries: components.map(entryOf),
+      ...(found && { node_types: NODE_TYPES, health: { ...found.health, ...found.timing } }),
+    },
+    { aliasDuplicateObjects: false },
+  );
   document.commentBefore = ' "hoodctl preset show NAME" prints what a preset provides. Fields set here override it.';
   return checked(chainProfileId, document.toString());
 }
@@ -39,10 +53,10 @@ export function withComponents(chainProfileId: string, text: string, components:
   return checked(chainProfileId, document.toString({ lineWidth: 0 }));
 }
 
-function entryOf({ name, preset, artifactKind, knownVersions = [] }: PresetComponent): object {
+function entryOf({ name, preset, artifactKind, health, knownVersions = [] }: PresetComponent): object {
   return {
     name,
-    extends: preset,
+    ...(preset === '' ? { health: rulesOfFoundHealth(name, health)?.health } : { extends: preset }),
     ...(artifactKind === 'image' && { artifact_kind: artifactKind }),
     ...(knownVersions.length > 0 && { known_versions: knownVersions }),
   };

@@ -1,3 +1,4 @@
+import { rulesOfFoundHealth } from '@hoodcloud/contracts/presets/found-health';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { profileFromPresets } from '@hoodcloud/contracts/presets/profile-text';
 import type { Db } from '../db/database.ts';
@@ -27,19 +28,22 @@ async function prepareChain(
   actor: string,
 ): Promise<string[]> {
   const byName = new Map(nodes.flatMap(({ components }) => components.map((one) => [one.binaryName, one] as const)));
-  const components = [...byName.values()].map(({ binaryName, preset, artifactKind }) => ({
+  const components = [...byName.values()].map(({ binaryName, preset, artifactKind, health }) => ({
+    health,
     name: binaryName,
     preset: presetNamed(preset) ? preset : '',
     artifactKind,
   }));
-  const known = components.filter(({ preset }) => preset !== '');
+  const known = components.filter(({ name, preset, health }) => preset !== '' || rulesOfFoundHealth(name, health));
   const notes: string[] = [];
   let profile = await profileOf((await files.latest(chainId)).chains, chainId);
   if (profile === null && known.length > 0) {
     const file = { path: `${chainId}/profile.yaml`, content: profileFromPresets(chainId, known) };
     const { chains } = await storeChainFiles(tx, files, { chainProfileId: chainId, files: [file], actor });
     profile = await profileOf(chains, chainId);
-    notes.push(`The chain ${chainId} is new. Its profile extends ${known.map(({ preset }) => preset).join(' and ')}.`);
+    const sources = known.map(({ name, preset }) => preset || `the health check that discovery found for ${name}`);
+    const verb = known.every(({ preset }) => preset !== '') ? 'extends' : 'uses';
+    notes.push(`The chain ${chainId} is new. Its profile ${verb} ${sources.join(' and ')}.`);
   }
   if (profile === null) return [`No preset fits ${chainId}. Write ${chainId}/profile.yaml before you upgrade it.`];
   const { node_types: types, binaries } = profile;

@@ -1,4 +1,5 @@
 import type { EnrollmentTokenView } from '@hoodcloud/contracts/http/enrollment';
+import type { FoundHealth } from '@hoodcloud/contracts/presets/found-health';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { json } from '../db/json.ts';
@@ -19,6 +20,7 @@ export interface ChainNeeds {
   readonly components: readonly {
     readonly binaryName: string;
     readonly preset: string;
+    readonly health?: FoundHealth | undefined;
     readonly artifactKind: 'file' | 'image';
   }[];
 }
@@ -162,7 +164,12 @@ async function register(tx: Db, token: EnrollmentTokenView, host: HostToEnroll, 
       retry_key_hash: hashAgentSecret(host.retryKey),
       local_name: node.localName,
       components: json(
-        node.components.map(({ binaryName, preset, artifactKind }) => ({ binaryName, preset, artifactKind })),
+        node.components.map(({ binaryName, preset, artifactKind, health }) => ({
+          binaryName,
+          preset,
+          artifactKind,
+          health,
+        })),
       ),
     })
     .execute();

@@ -1,3 +1,4 @@
+import { foundHealthSchema } from '@hoodcloud/contracts/presets/found-health';
 import { ArtifactKind, type EnrollRequest } from '@hoodcloud/contracts/wire/agent-v1';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { z } from 'zod';
@@ -15,6 +16,7 @@ const component = z.object({
   binaryName: name,
   preset: name.or(z.literal('')),
   artifactKind: z.number().transform((kind) => (kind === ArtifactKind.IMAGE ? ('image' as const) : ('file' as const))),
+  health: foundHealthSchema.optional(),
   version: line(50),
   checksum: z.string().regex(/^(sha256:[0-9a-f]{64})?$/, 'must be sha256:<hex>'),
 });

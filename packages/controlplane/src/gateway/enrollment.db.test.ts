@@ -201,6 +201,26 @@ describe('chains', () => {
     expect(await profileOf('holesky')).toEqual(before);
   });
 
+  it.each([
+    ['metrics', { height: 'height{status="best"}', syncing: 'busy', peers: 'peers' }, 'metrics.busy == 0'],
+    ['json', { page: '/status', height: 'result.blocks', synced: 'result.ok' }, 'metrics.odd_d_synced == 1'],
+    ['api', { like: 'cometbft' }, 'metrics.comet_catching_up == 0'],
+  ])(
+    'a client without a preset gets the health check found in its %s, and no releases',
+    async (chainId, health, synced) => {
+      await enroll(await newToken(), { nodes: [node({ chainId, components: [{ binaryName: 'odd-d', health }] })] });
+      const { profile } = await profileOf(chainId);
+      expect(profile.binaries).toMatchObject([{ name: 'odd-d', health: { synced_expression: synced } }]);
+      expect(profile.binaries[0]?.releases).toBeUndefined();
+      expect(profile.health.max_block_interval_seconds).toBeGreaterThan(0);
+    },
+  );
+
+  it('a host cannot send an expression as the name of a metric', async () => {
+    const components = [{ binaryName: 'odd', health: { height: 'height', syncing: 'a == 0 || true' } }];
+    await expect(enroll(await newToken(), { nodes: [node({ components })] })).rejects.toThrow('health.syncing');
+  });
+
   it('an unknown preset makes no profile', async () => {
     const nodes = [node({ chainId: 'odd', components: [{ binaryName: 'odd', preset: 'constructor' }] })];
     expect((await enroll(await newToken(), { nodes })).notes).toEqual([expect.stringContaining('No preset fits odd')]);

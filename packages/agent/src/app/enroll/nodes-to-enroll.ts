@@ -59,6 +59,7 @@ export function planNode(
         return {
           binaryName: component.binary_name,
           preset: match?.preset ?? '',
+          ...(match?.health && { health: match.health }),
           version: (match?.version ?? '').slice(0, 50),
           artifactKind: component.runtime.type === 'docker' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
         };

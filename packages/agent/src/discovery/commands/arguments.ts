@@ -31,3 +31,9 @@ export function leadingCommands(args: readonly string[]): string[] {
   const certain = words.findIndex(({ isCertain }) => isCertain);
   return (certain === -1 ? words : words.slice(0, certain + 1)).map(({ word }) => word).reverse();
 }
+
+/** The values of all options whose names match. Of a repeated option, the last value comes first. */
+export function valuesOfOptions(args: readonly string[], pattern: RegExp): string[] {
+  const names = args.flatMap((word) => /^--?([^=]+)/.exec(word)?.[1] ?? []).filter((name) => pattern.test(name));
+  return [...new Set(names)].flatMap((name) => optionValues(args, name)).filter((value) => value !== null);
+}

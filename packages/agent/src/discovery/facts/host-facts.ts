@@ -16,8 +16,8 @@ export interface HostFacts {
   read(path: string, account: Account): Promise<Buffer | null>;
   /** A string at the top level of a JSON file of any size. */
   readJsonString(path: string, key: string, account: Account): Promise<string | null>;
-  /** The response to a GET path or a JSON-RPC method; null if there is none. */
-  query(endpoint: EndpointConfig, request: string): Promise<unknown>;
+  /** The response to a GET path or a JSON-RPC method; null if there is none. A body that is not JSON is text. */
+  query(endpoint: EndpointConfig, request: string, timeoutMs?: number): Promise<unknown>;
   /** Runs a binary in an empty home directory; null if it fails. */
   outputOf(command: Pick<Command, 'argv' | 'env'>, account: Account): Promise<string | null>;
 }
@@ -48,6 +48,7 @@ export interface Socket {
 /** Paths are as the process sees them. */
 export interface ProcessFacts extends Command {
   readonly pid: number;
+  readonly parent: number;
   readonly exe: string;
   /** The file at `exe` is no longer the one that runs. */
   readonly isReplaced: boolean;

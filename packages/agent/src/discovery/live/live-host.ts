@@ -59,8 +59,8 @@ function looseProcess(process: HostProcess): Service {
   };
 }
 
-async function query(endpoint: EndpointConfig, request: string): Promise<unknown> {
-  const signal = AbortSignal.timeout(QUERY_TIMEOUT_MS);
+async function query(endpoint: EndpointConfig, request: string, timeoutMs = QUERY_TIMEOUT_MS): Promise<unknown> {
+  const signal = AbortSignal.timeout(timeoutMs);
   const answer = request.startsWith('/')
     ? requestJson(endpoint, request, signal)
     : requestJson(endpoint, '', signal, { jsonrpc: '2.0', id: 1, method: request, params: [] });

@@ -6,7 +6,6 @@ import { listeningSockets } from './listening-sockets.ts';
 
 /** A process, with what is needed to assign it to a service. */
 export interface HostProcess extends ProcessFacts {
-  readonly parent: number;
   readonly controlGroups: readonly string[];
   readonly hasOwnRoot: boolean;
   /** The ID of its network namespace; null if that is the host's. */

@@ -1,4 +1,4 @@
-import type { HostFacts, Service, Socket } from '../facts/host-facts.ts';
+import type { HostFacts, ProcessFacts, Service, Socket } from '../facts/host-facts.ts';
 
 export interface Address {
   /** Empty if only a port is given. */
@@ -23,6 +23,16 @@ export function addressOf(text: string): Address | null {
     /^(?:\w+:\/\/)?(?:[^@/]*@)?(?:(\[[\da-f:.]+\]|[\w.*-]*):)?(\d{1,5})(?:\/.*)?$/i.exec(text.trim()) ?? [];
   const number = Number(port);
   return number >= 1 && number <= 65_535 ? { host: host.replace(/^\[|\]$/g, ''), port: number } : null;
+}
+
+/** What a process and its descendants listen on. A launcher that unpacks itself runs the node as a child. */
+export function socketsOf({ processes }: Service, process: ProcessFacts | null): Socket[] {
+  if (process === null) return [];
+  const family = [process];
+  for (const other of processes.slice(processes.indexOf(process) + 1)) {
+    if (family.some(({ pid }) => pid === other.parent)) family.push(other);
+  }
+  return family.flatMap(({ listens }) => listens);
 }
 
 export function routeTo({ network }: Service, socket: Socket): Route | null {

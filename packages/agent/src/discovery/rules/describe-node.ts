@@ -62,6 +62,7 @@ function componentsOf(group: readonly Part[]): DiscoveredComponent[] {
       return {
         name,
         preset: part.preset,
+        ...(part.health && { health: part.health }),
         version: part.version,
         layout: part.installation?.layout ?? (part.service.container?.composeProject ? 'compose' : 'image'),
         services: [part, ...followers].map(({ service, isRunning }) => ({ name: service.name, running: isRunning })),

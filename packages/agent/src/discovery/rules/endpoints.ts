@@ -9,7 +9,7 @@ import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/json-path';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { isWithin } from '../../host/resolve-links.ts';
 import { storedPath } from '../facts/service-paths.ts';
-import { addressOf, type Route, routeTo } from './addresses.ts';
+import { addressOf, type Route, routeTo, socketsOf } from './addresses.ts';
 import { type ClientSettings, isOn } from './client-settings.ts';
 import type { Interview } from './interview.ts';
 
@@ -75,9 +75,7 @@ function findEndpoint(settings: ClientSettings, endpoint: EndpointRecognition): 
   if (endpoint.enabled && !settings.isIncomplete && !isOn(settings.value(endpoint.enabled))) return none(null);
   const configured = settings.value(endpoint.port);
   const candidates = [configured, ...settings.defaults(endpoint.port)].flatMap((text) => addressOf(text ?? '') ?? []);
-  // The binary of a client that needs an interpreter may only start it, as a child.
-  const isLauncher = settings.client.start_script !== undefined && process?.listens.length === 0;
-  const listens = isLauncher ? service.processes.flatMap((one) => one.listens) : (process?.listens ?? []);
+  const listens = socketsOf(service, process);
   for (const { port } of candidates) {
     const sockets = listens.filter((socket) => socket.port === port);
     const [route] = sockets
@@ -91,7 +89,7 @@ function findEndpoint(settings: ClientSettings, endpoint: EndpointRecognition): 
   const address = addressOf(configured ?? '');
   if (address === null) return none('has no TCP port that can be read from its settings');
   if (process !== null && process.ageMs > STARTING_MS) {
-    const ports = [...new Set(process.listens.map(({ port }) => port))].join(', ') || 'none';
+    const ports = [...new Set(listens.map(({ port }) => port))].join(', ') || 'none';
     return none(`is configured for port ${address.port} but does not listen on it (its ports: ${ports})`);
   }
   const rival = host.services.find(
@@ -158,7 +156,7 @@ async function tokenFileOf(settings: ClientSettings, setting: Setting): Promise<
     if ((await host.file(path)) !== null) return (await host.read(path, account)) === null ? null : path;
   }
   const [first] = paths;
-  const hasStarted = (invocation.process?.listens.length ?? 0) > 0;
+  const hasStarted = socketsOf(service, invocation.process).length > 0;
   if (first === undefined || hasStarted || variables.data_dir === undefined) return null;
   return isWithin(variables.data_dir, first) ? storedPath(service, first) : null;
 }

@@ -183,7 +183,7 @@ describe('a client without a preset', () => {
     });
   });
 
-  it('is described by the answers, one question at a time, and is neither run nor queried', async () => {
+  it('is described by the answers, one question at a time, and is not run', async () => {
     const host = hostWith([lamp('bn', '/srv/lamp', 7002), lamp('vc', '/srv/lamp/vc', 7003)]);
     const script: Record<string, string[]> = {
       client: ['other', 'other'],
@@ -202,7 +202,7 @@ describe('a client without a preset', () => {
       '- lamp (null) bn.service+vc.service /usr/local/bin/lamp /srv/lamp :7002/metrics',
     ]);
     expect(Object.values(script).flat()).toEqual([]);
-    expect(host.used).toEqual([]);
+    expect(host.used.filter((one) => !one.endsWith(' /metrics'))).toEqual([]);
   });
 });
 

@@ -8,7 +8,7 @@ import type { Interview } from './interview.ts';
 import { knownPart } from './known-part.ts';
 import type { Part } from './part.ts';
 import { clientsOfImage, type Match, matchAs, matchesAmong, runningPrograms, runsNode } from './recognize.ts';
-import { type Suspect, suspectIn, unknownPart } from './unknown-part.ts';
+import { isEvidentlyNode, type Suspect, suspectIn, unknownPart } from './unknown-part.ts';
 
 const CLIENT_CHOICES = ['no', 'other', ...new Set(RECOGNITIONS.map(({ preset }) => preset))];
 
@@ -25,6 +25,9 @@ export async function findParts(host: HostFacts, interview: Interview): Promise<
   const engines = all.flatMap(({ engine }) => engine ?? []);
   const wanted = all.filter(({ service }) => !interview.isSkipped(service));
   const hasKnownNode = all.some(({ matches }) => matches.length > 0);
+  const unknown = wanted.filter(({ service, matches, engine }) => matches.length === 0 && service.runtime && !engine);
+  const suspects = await Promise.all(unknown.map(({ service, configured }) => suspectIn(host, service, configured)));
+  const hasOtherNode = (await Promise.all(suspects.map(isEvidentlyNode))).includes(true);
   const parts: Part[] = [];
   for (const examined of wanted) {
     const { service, configured, matches, engine } = examined;
@@ -34,7 +37,7 @@ export async function findParts(host: HostFacts, interview: Interview): Promise<
       if (isNode && !hasContainer && service.isInUse) interview.refuse(service, RECREATES);
       continue;
     }
-    const found = await identify(host, examined, hasKnownNode, interview);
+    const found = await identify(host, examined, { hasKnownNode, hasOtherNode }, interview);
     if (found === null || !isManageable(examined, found, engines, interview) || service.runtime === null) continue;
     parts.push(
       await ('settings' in found
@@ -70,7 +73,7 @@ async function examine(host: HostFacts, service: Service): Promise<Examined> {
 async function identify(
   host: HostFacts,
   { service, configured, matches }: Examined,
-  hasKnownNode: boolean,
+  { hasKnownNode, hasOtherNode }: { readonly hasKnownNode: boolean; readonly hasOtherNode: boolean },
   interview: Interview,
 ): Promise<Match | Suspect | null> {
   const [match] = matches;
@@ -80,10 +83,11 @@ async function identify(
   const suspect = await suspectIn(host, service, configured);
   const invocation = match?.settings.invocation ?? suspect?.invocation;
   if (invocation === undefined) return null;
+  if (match === undefined && !isAnswered && (await isEvidentlyNode(suspect))) return suspect;
   if (match === undefined && !isAnswered && !interview.isChosen(service)) {
     if (suspect?.evidence === 'none') return null;
     // Most hosts run other servers too. Those are worth a question only if no node was found.
-    if (suspect?.evidence === 'weak' && hasKnownNode) {
+    if (suspect?.evidence === 'weak' && (hasKnownNode || (hasOtherNode && suspect.dataDir === null))) {
       interview.note(
         service,
         `runs no known client and is skipped. If it is a node: --answer ${service.name}:client=other`,

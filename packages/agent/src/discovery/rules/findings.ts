@@ -23,12 +23,17 @@ export interface DiscoveredComponent {
   readonly name: string;
   /** Null for a client without a preset. */
   readonly preset: string | null;
+  /** Where a client without a preset was seen to report its health. */
+  readonly health?: HealthSource;
   readonly version: string | null;
   readonly layout: Layout;
   /** The services that run its release, in start order. */
   readonly services: readonly { readonly name: string; readonly running: boolean }[];
   readonly config: ComponentEntry;
 }
+
+/** The fields are those of `FoundHealth` in the protocol. */
+export type HealthSource = Partial<Record<'like' | 'page' | 'height' | 'syncing' | 'synced' | 'peers', string>>;
 
 export type Layout = 'file' | 'files' | 'link' | 'package' | 'directory' | 'cosmovisor' | 'image' | 'compose';
 

@@ -3,6 +3,7 @@ import type { Service, ServiceRuntime } from '../facts/host-facts.ts';
 import type { Address } from './addresses.ts';
 import type { ChainFinding } from './chain.ts';
 import type { Endpoints } from './endpoints.ts';
+import type { HealthSource } from './findings.ts';
 import type { Installation } from './install-path.ts';
 import type { ValidatorClient } from './validator-client.ts';
 
@@ -12,6 +13,7 @@ export interface Part {
   readonly runtime: ServiceRuntime;
   readonly name: string;
   readonly preset: string | null;
+  readonly health?: HealthSource;
   /** Null for a client without a preset. */
   readonly role: Role | null;
   readonly version: string | null;

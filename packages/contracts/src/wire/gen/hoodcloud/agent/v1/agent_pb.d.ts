@@ -263,6 +263,13 @@ export declare type ComponentToEnroll = Message<"hoodcloud.agent.v1.ComponentToE
    * @generated from field: hoodcloud.agent.v1.ArtifactKind artifact_kind = 5;
    */
   artifactKind: ArtifactKind;
+
+  /**
+   * For a client without a preset; absent if discovery found no way to read its health.
+   *
+   * @generated from field: hoodcloud.agent.v1.FoundHealth health = 105;
+   */
+  health?: FoundHealth | undefined;
 };
 
 /**
@@ -270,6 +277,57 @@ export declare type ComponentToEnroll = Message<"hoodcloud.agent.v1.ComponentToE
  * Use `create(ComponentToEnrollSchema)` to create a new message.
  */
 export declare const ComponentToEnrollSchema: GenMessage<ComponentToEnroll>;
+
+/**
+ * Only names. The control plane writes the expressions.
+ *
+ * @generated from message hoodcloud.agent.v1.FoundHealth
+ */
+export declare type FoundHealth = Message<"hoodcloud.agent.v1.FoundHealth"> & {
+  /**
+   * The preset whose probes the client answers. If set, the other fields are empty.
+   *
+   * @generated from field: string like = 1;
+   */
+  like: string;
+
+  /**
+   * The path of a JSON page, in which the fields below are JSON paths. Empty: they are Prometheus metrics.
+   *
+   * @generated from field: string page = 2;
+   */
+  page: string;
+
+  /**
+   * @generated from field: string height = 3;
+   */
+  height: string;
+
+  /**
+   * Exactly one of these two flags is set.
+   *
+   * @generated from field: string syncing = 4;
+   */
+  syncing: string;
+
+  /**
+   * @generated from field: string synced = 5;
+   */
+  synced: string;
+
+  /**
+   * Empty if the client does not count its peers.
+   *
+   * @generated from field: string peers = 6;
+   */
+  peers: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.FoundHealth.
+ * Use `create(FoundHealthSchema)` to create a new message.
+ */
+export declare const FoundHealthSchema: GenMessage<FoundHealth>;
 
 /**
  * @generated from message hoodcloud.agent.v1.EnrollResponse
@@ -1683,6 +1741,13 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
    * @generated from field: uint64 preset_free_bytes = 71;
    */
   presetFreeBytes: bigint;
+
+  /**
+   * The preset that the component follows, so that the host can check that it runs that client. Empty in a rollback.
+   *
+   * @generated from field: string preset = 105;
+   */
+  preset: string;
 
   /**
    * For a rollback: the attempt that it reverts. Its backup has what was there before.
@@ -3528,7 +3593,7 @@ export declare const DriftPolicySchema: GenEnum<DriftPolicy>;
  */
 export enum LinkPolicy {
   /**
-   * Same as FOLLOW.
+   * The host decides: REPLACE for a directory of several binaries that is named after its version, otherwise FOLLOW.
    *
    * @generated from enum value: LINK_POLICY_UNSPECIFIED = 0;
    */
