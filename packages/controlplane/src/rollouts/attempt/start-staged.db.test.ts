@@ -5,6 +5,7 @@ import { DomainError } from '@hoodcloud/domain/state/errors';
 import { countedDatabase } from '@hoodcloud/testkit/counted-database';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
+import { quadraticStatements } from '@hoodcloud/testkit/query-plans';
 import { checksumOf, insertPolicy, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findCommand } from '../../commands/attempt-commands.ts';
@@ -263,4 +264,15 @@ describe('attempts that began without their workflows', () => {
     await updateNodeBinaryVersion(database.db, ref(0));
     expect((await findValidation(database.db, ref(0)))?.since.getTime()).toBeGreaterThanOrEqual(offered.getTime());
   });
+});
+
+it('releases in linear time although the statistics know only earlier rollouts', async () => {
+  await query('alter table rollout_nodes set (autovacuum_enabled = false)');
+  const { id } = await staged(1_000);
+  const earlier = await insertRollout(database.db, { status: 'completed' });
+  await query('update rollout_nodes set rollout_id = $1 where rollout_id = $2', earlier, id);
+  await query('vacuum analyze');
+  await query('update rollout_nodes set rollout_id = $2 where rollout_id = $1', earlier, id);
+  expect(await quadraticStatements(database.url, (db) => updateRolloutProgress(db, SOURCES, id, []))).toEqual([]);
+  expect(await commanded(id)).toHaveLength(1_000);
 });

@@ -67,14 +67,15 @@ export async function refreshPreviousVersions(
   targetChecksum: string,
 ): Promise<void> {
   const of = (table: string) => sql.join(PREVIOUS.map((column) => sql.ref(`${table}.${column}`)));
-  const ids = sql<string>`any(${nodeIds}::uuid[])`;
+  // A lookup for each row, which `offset 0` keeps from becoming a join. If the statistics do not know the rollout yet,
+  // a join compares every row with every id, and that happens under the rollout's lock.
+  const changed = sql`
+    select ${of('p')} from ${selectPrevious(db, rollout.binary_name)} p
+     where p.node_id = r.node_id and p.previous_checksum is distinct from ${targetChecksum}
+       and (${of('r')}) is distinct from (${of('p')}) offset 0`;
   await sql`
-    update rollout_nodes r set (${sql.join(PREVIOUS.map((column) => sql.ref(column)))}) = (${of('p')})
-      from ${selectPrevious(db, rollout.binary_name).where('c.node_id', '=', ids)} p
-     where r.rollout_id = ${rollout.id} and r.node_id = p.node_id
-       and p.previous_checksum is distinct from ${targetChecksum} and (${of('r')}) is distinct from (${of('p')})`.execute(
-    db,
-  );
+    update rollout_nodes r set (${sql.join(PREVIOUS.map((column) => sql.ref(column)))}) = (${changed})
+     where r.rollout_id = ${rollout.id} and r.node_id = any(${nodeIds}::uuid[]) and exists (${changed})`.execute(db);
 }
 
 /**
