@@ -36,6 +36,20 @@ describe('a container that is down', () => {
     expect(await status()).toMatchObject({ state: 'running', crashed: false, runningChecksum: v2.checksum });
   });
 
+  it('has not started, although a busy Docker still reports it as running', async () => {
+    await node.run(v1.url);
+    const { Pid } = (await docker.getContainer(NODE).inspect()).State;
+    const shim = (await sh(`ps -o ppid= -p ${Pid}`)).trim();
+    await sh(`kill -STOP ${shim}; kill -KILL ${Pid}`);
+    try {
+      const start = node.agent.adapter().start({ stableMs: 200, signal: AbortSignal.timeout(2_000) });
+      await expect(start).rejects.toMatchObject({ code: 'start_failed' });
+      expect((await docker.getContainer(NODE).inspect()).State.Running).toBe(true);
+    } finally {
+      await sh(`kill -CONT ${shim}`);
+    }
+  });
+
   it('stays stopped after a manual stop, even with an error code and after Docker lost the events', async () => {
     await node.run(v1.url, '--env TERM_STATUS=1');
     await untilStarted();

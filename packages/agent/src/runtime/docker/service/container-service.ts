@@ -103,7 +103,27 @@ export class ContainerService {
     else await this.#launch(found, options.signal);
     const saidLast = async () => errorLine(await this.logTail(LOG_LINES));
     const restartsBefore = runs ? (found.view?.RestartCount ?? 0) : 0;
-    await watchStart(this.name, () => this.#require(), { ...options, restartsBefore }, saidLast);
+    await watchStart(
+      this.name,
+      () => this.#require(),
+      { ...options, restartsBefore },
+      saidLast,
+      ({ State }) => this.#hasProcess(State.Pid),
+    );
+  }
+
+  /** Asks Docker for the processes where the kernel shows none, because Docker may run in another PID namespace. */
+  async #hasProcess(pid: number): Promise<boolean> {
+    const main = await readProcess(pid);
+    if (main !== null) return !main.zombie;
+    const listed = this.#engine.call(`list the processes of ${this.name}`, null, (docker) =>
+      docker.getContainer(this.name).top(),
+    );
+    // Docker answers with an error once the container's task is gone.
+    return listed.then(
+      ({ Processes }) => Processes?.length > 0,
+      () => false,
+    );
   }
 
   async stop(signal: AbortSignal): Promise<void> {

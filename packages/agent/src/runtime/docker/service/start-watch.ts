@@ -56,6 +56,7 @@ export class StartEvaluator {
 /**
  * Polls until the start is stable.
  * @param errorLine returns the log line that best explains why the node exited
+ * @param hasProcess a busy Docker reports a container as running for seconds after its process has exited
  * @throws RuntimeError `start_failed` with the cause, also when the signal aborts first
  */
 export async function watchStart(
@@ -63,11 +64,13 @@ export async function watchStart(
   look: () => Promise<StatusSample>,
   { stableMs, toleratedRestarts, signal, restartsBefore }: StartOptions & { readonly restartsBefore: number },
   errorLine: () => Promise<string | undefined>,
+  hasProcess: (sample: StatusSample) => Promise<boolean>,
 ): Promise<void> {
   const evaluate = new StartEvaluator(stableMs, toleratedRestarts, restartsBefore);
   for (;;) {
-    const verdict = evaluate.evaluate(await look(), performance.now());
-    if (verdict.kind === 'stable') return;
+    const sample = await look();
+    const verdict = evaluate.evaluate(sample, performance.now());
+    if (verdict.kind === 'stable' && (await hasProcess(sample))) return;
     if (verdict.kind === 'failed') throw startFailed(service, verdict.cause, await errorLine());
     if (signal.aborted) throw startFailed(service, 'it did not become stable within the start timeout');
     await sleep(Math.min(POLL_MS, stableMs || POLL_MS));
