@@ -18,11 +18,11 @@ const binds = [
 const SAMPLES: Readonly<Record<string, RegExp>> = {
   contract: /adapter the (hold|backup) |is installed once|is refused when|is not started|never killed|says why/,
   trouble: /leaves one container|Docker itself was killed|data would be lost|requires credentials/,
-  backups: /after a prune|power loss cut short/,
+  backups: /after a prune|power loss cut short|share a data directory/,
   layer: /never go backwards/,
   steps: /runs hooks in the old image/,
   compose: /has one container after an upgrade/,
-  status: /has crashed when it exited|names its copy/,
+  status: /has crashed when it exited|names its copy|a busy Docker/,
   preflight: /refuses one that cannot run|the uid changes/,
 };
 

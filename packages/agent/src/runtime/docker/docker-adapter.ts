@@ -219,7 +219,13 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
     const handle = await this.#images.acquire(artifact, options);
     if (this.#backupRoot === null) return handle;
-    await stageImage(this.#engine, this.#backupRoot, (await this.#container()).Image, options.signal);
+    await stageImage(
+      this.#engine,
+      this.#backupRoot,
+      (await this.#container()).Image,
+      options.signal,
+      this.serviceName(),
+    );
     return handle;
   }
 
@@ -231,7 +237,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   async discardArtifact(artifact: WantedArtifact): Promise<void> {
     await this.#preflight.cleanUp();
     await this.#images.discard(artifact);
-    if (this.#backupRoot !== null) await removeStagedImage(this.#backupRoot);
+    if (this.#backupRoot !== null) await removeStagedImage(this.#backupRoot, this.serviceName());
   }
 
   async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void> {

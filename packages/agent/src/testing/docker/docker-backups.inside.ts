@@ -8,6 +8,7 @@ import { backUpFiles } from '../../runtime/backup/file-backup.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import { DockerApi } from '../../runtime/docker/api/docker-api.ts';
 import { writeContainerBackup } from '../../runtime/docker/backup/container-backup.ts';
+import { removeStagedImage, stageImage } from '../../runtime/docker/backup/saved-image.ts';
 import { ATTEMPT_LABEL, SERVICE_LABEL } from '../../runtime/docker/service/instances.ts';
 import { sh } from './test-agent.ts';
 import { differencesFrom, docker, SOCKET, startRegistry } from './test-container.ts';
@@ -78,6 +79,18 @@ describe('the backup of a container', () => {
       expect(await node.agent.adapter().findAcquiredArtifact(v2)).toBeNull();
     });
     expect(await node.agent.adapter().acquireArtifact(v2, options)).toMatchObject({ location: v2.url });
+  });
+
+  it('is prepared for each of two containers that share a data directory', async () => {
+    await sh(`docker pull ${v1.url}; docker pull ${v2.url}`);
+    const engine = new DockerApi(SOCKET);
+    const [first, second] = [(await engine.image(v1.url)).Id, (await engine.image(v2.url)).Id];
+    const exports = async () => (await readdir(join(node.folder, 'data'))).filter((name) => name.endsWith('.tar'));
+    await stageImage(engine, backupDir(''), first, soon(), 'beacon');
+    await stageImage(engine, backupDir(''), second, soon(), 'beacon-validator');
+    expect(await exports()).toHaveLength(2);
+    await removeStagedImage(backupDir(''), 'beacon');
+    expect(await exports()).toEqual([expect.stringContaining(second.slice(-64))]);
   });
 
   it('restores the files that were in the container itself, and none of its volumes', async () => {

@@ -26,33 +26,37 @@ export async function saveImage(engine: DockerApi, { dir, backup }: KeptBackup, 
     const existing = await savedCopyOf(dirname(dir), id);
     const isLinked = existing !== null && (await tryLink(existing, path));
     if (!isLinked && (await engine.image(id)) !== null) await exportImage(engine, id, path, signal);
-    await rm(stagedPath(dirname(dir), id), { force: true });
+    for (const staged of await stagedCopiesOf(dirname(dir), id)) await rm(staged, { force: true });
   });
 }
 
 /**
  * Exports the node's image in advance, unless a backup has it. A staged upgrade takes its backup after the chain has
  * halted, and must not spend that time on the export.
+ * @param container owns the export, since a node's components may share a data directory
  */
 export async function stageImage(
   engine: DockerApi,
   backupRoot: string,
   id: string,
   signal: AbortSignal,
+  container: string,
 ): Promise<void> {
   if ((await savedCopyOf(backupRoot, id)) !== null) return;
-  const path = stagedPath(backupRoot, id);
+  // Beside the backups, on their file system.
+  const path = join(dirname(backupRoot), `${STAGED_PREFIX}${container}@${id.replace('sha256:', '')}.tar`);
   await explainingHostErrors(`save the image to ${path}`, async () => {
-    await removeStagedImage(backupRoot);
+    await removeStagedImage(backupRoot, container);
     await mkdir(dirname(path), { recursive: true });
     await exportImage(engine, id, path, signal);
   });
 }
 
-/** Removes an export that no backup has taken over. */
-export async function removeStagedImage(backupRoot: string): Promise<void> {
+/** Removes the container's export if no backup has taken it over. Those of release 0.2.0 name no container. */
+export async function removeStagedImage(backupRoot: string, container: string): Promise<void> {
   for (const name of await namesInFolder(dirname(backupRoot))) {
-    if (name.includes(STAGED_PREFIX)) await rm(join(dirname(backupRoot), name), { force: true });
+    const prefix = name.includes('@') ? `${STAGED_PREFIX}${container}@` : STAGED_PREFIX;
+    if (name.includes(prefix)) await rm(join(dirname(backupRoot), name), { force: true });
   }
 }
 
@@ -95,16 +99,17 @@ async function hasSavedImage(dir: string): Promise<boolean> {
   return (await attributesOf(join(dir, NAME))) !== null;
 }
 
-/** Beside the backups, on their file system. */
-function stagedPath(backupRoot: string, imageId: string): string {
-  return join(dirname(backupRoot), `${STAGED_PREFIX}${imageId.replace('sha256:', '')}.tar`);
+async function stagedCopiesOf(backupRoot: string, imageId: string): Promise<string[]> {
+  return (await namesInFolder(dirname(backupRoot)))
+    .filter((name) => name.startsWith(STAGED_PREFIX) && name.endsWith(`${imageId.replace('sha256:', '')}.tar`))
+    .map((name) => join(dirname(backupRoot), name));
 }
 
 async function savedCopyOf(backupRoot: string, imageId: string): Promise<string | null> {
   const inBackups = (await keptBackups(backupRoot))
     .filter(({ backup }) => backup.container.Image === imageId)
     .map(({ dir }) => join(dir, NAME));
-  for (const path of [stagedPath(backupRoot, imageId), ...inBackups]) {
+  for (const path of [...(await stagedCopiesOf(backupRoot, imageId)), ...inBackups]) {
     if ((await attributesOf(path)) !== null) return path;
   }
   return null;
