@@ -5,8 +5,8 @@ import { causeOf, ProbeFailure } from './http-exchange.ts';
 import { bodyOf, lacksRoute, listIn, numberAt, valueAt } from './json-fields.ts';
 import { requestJson } from './json-request.ts';
 
-/** The Beacon API allows 64 ids in a query, and some servers limit the URL to 4 KB. */
-const IDS_PER_QUERY = 30;
+/** The Beacon API allows 64 ids in a query, but Lodestar v1.44.0 refuses more than 20. */
+const IDS_PER_QUERY = 20;
 /** The answer for this many validators has about 500 KB. */
 const IDS_PER_BODY = 1_000;
 const VALIDATORS = '/eth/v1/beacon/states/head/validators';

@@ -82,3 +82,13 @@ it('does not guess while the beacon node syncs', async () => {
     'GET /eth/v1/validator/duties/proposer/3 on endpoint beacon answered 503: Beacon node is syncing',
   );
 });
+
+it('asks for at most 20 validators at a time where there is no POST', async () => {
+  await server.close();
+  server = await JsonServer.listen((request) => {
+    if (request.method === 'POST') return [405, {}];
+    return request.url.split('id=').length > 21 ? [400, { message: 'id must be array' }] : chain.answer(request);
+  });
+  const ids = Array.from({ length: 50 }, (_, index) => String(index));
+  expect(await new BeaconApi('beacon', { url: server.url }, 10_000).validators(ids, never)).toHaveLength(50);
+});

@@ -4,17 +4,21 @@ import type { ClientSettings } from './client-settings.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { Installation } from './install-path.ts';
 
-const SUFFIX = String.raw`(?:-(?:rc|alpha|beta)[.-]?\d*)?`;
+const SUFFIX = String.raw`((?:-|\.?(?=rc\d|knots))\w[\w.-]*)?`;
 const PATTERNS = [
-  /^v?(\d+(?:\.\d+)*(?:-[\w.-]+?)??)(?:-stable)?(?:[-+][0-9a-f]{7,})?$/m,
-  new RegExp(String.raw`(?<![\d.])(\d+(?:\.\d+){2,3}${SUFFIX})`),
-  new RegExp(String.raw`(?<![\d.])(\d+\.\d+${SUFFIX})`),
+  new RegExp(String.raw`^v?(\d+(?:\.\d+)*)${SUFFIX}(?:\+\w+)?$`, 'm'),
+  new RegExp(String.raw`(?<![\d.])(\d+(?:\.\d+){2,3})${SUFFIX}`),
+  new RegExp(String.raw`(?<![\d.])(\d+\.\d+)${SUFFIX}`),
 ];
+/** From a commit, a date or a platform on, a suffix describes the build and no longer the release. */
+const BUILD = /(-(stable|[0-9a-f]{6,}|\d{4}-\d\d-\d\d|linux|amd64|arm64|x86_64|aarch64)\b.*|\.jar|[.-]+)$/i;
 
-/** The version in a client's banner, with a leading `v`. */
+/** The version in a client's banner, with a leading `v` and any suffix that marks another release, such as `-rc1`. */
 export function versionIn(text: string | null): string | null {
-  const found = PATTERNS.map((pattern) => pattern.exec(text?.slice(0, 4_096) ?? '')?.[1]).find(Boolean);
-  return found === undefined || found.length > 60 ? null : `v${found}`;
+  const [, number, suffix = ''] =
+    PATTERNS.map((pattern) => pattern.exec(text?.slice(0, 4_096) ?? '')).find(Boolean) ?? [];
+  const version = `v${number}${suffix.replace(BUILD, '')}`;
+  return number === undefined || version.length > 60 ? null : version;
 }
 
 /** Asks the running node first, since the file on disk may be newer. */
