@@ -13,7 +13,7 @@ export interface ManifestConflict {
 
 interface ReleaseFields {
   readonly layout?: ReleaseLayout | undefined;
-  readonly link: 'follow' | 'replace';
+  readonly link?: 'follow' | 'replace' | undefined;
   readonly target_member?: string | undefined;
   readonly target_files?: Files | undefined;
   readonly artifacts?: Record<string, { member?: string | undefined; files?: Files | undefined }> | undefined;

@@ -182,10 +182,13 @@ const manifestFields = z.strictObject({
     ),
   link: z
     .enum(['follow', 'replace'])
-    .default('follow')
+    .optional()
+    // Not applied here, because `follow` means more when it is written out.
+    .meta({ default: 'follow' })
     .describe(
       'What to do with a symlink on the path to the binary. `follow` replaces the ' +
-        'file that it points to, and `replace` points it at the new version.',
+        'file that it points to, and `replace` points it at the new version. Unless `follow` is written out, a host that ' +
+        'keeps several binaries in `releases/VERSION` replaces the symlink.',
     ),
   release: z
     .string()

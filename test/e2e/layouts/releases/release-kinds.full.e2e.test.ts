@@ -56,6 +56,37 @@ describe.skipIf(!hostsAvailable()).concurrent('a release of several files', () =
     );
   });
 
+  it('binaries in releases/VERSION get a new directory, although the manifest names no layout', async () => {
+    const host = await lab.hosts.up('versions');
+    const [v1, worker1, worker2] = await Promise.all([partsNode(1, '-DWORKERS'), partsNode(1), partsNode(2)]);
+    const files = (top: string, node: Buffer, worker: Buffer) => ({
+      [`${top}/bin/validator`]: node,
+      [`${top}/bin/worker-a`]: worker,
+      [`${top}/bin/worker-b`]: worker,
+    });
+    await install(host, files('/opt/sol/releases/1/solana-release', v1, worker1));
+    await host.sh('ln -s /opt/sol/releases/1/solana-release /opt/sol/active_release');
+    const node = await ReleaseNode.start(lab, host, { installPath: '/opt/sol/active_release/bin/validator', v1 });
+    const upgrade = async (version: string, option: string) =>
+      node.upgrade(version, await packFiles(files('top', await partsNode(2, option), worker2)), {
+        target_member: 'top/bin/validator',
+      });
+    const disk = async () =>
+      (await host.sh('readlink /opt/sol/active_release; ls /opt/sol/releases')).trim().split('\n');
+
+    expect((await upgrade('bad', '-DBROKEN')).summary).toMatch(UNDONE);
+    expect(await disk()).toEqual(['/opt/sol/releases/1/solana-release', '1']);
+
+    const good = await upgrade('v2', '-DWORKERS');
+    expect(good.summary).toMatch(SUCCEEDED);
+    expect(await disk()).toEqual(['/opt/sol/releases/2/solana-release', '1', '2']);
+    await node.untilVersion('v2');
+
+    expect(await node.rollBackOffline(good)).toMatch(ROLLED_BACK);
+    expect(await disk()).toEqual(['/opt/sol/releases/1/solana-release', '1', '2']);
+    expect(await node.metrics()).toMatchObject({ release: 1 });
+  });
+
   it('a binary is tried against its new library, and the symlink returns to where it came from', async () => {
     const host = await lab.hosts.up('library');
     const home = '/srv/chain/cosmovisor';

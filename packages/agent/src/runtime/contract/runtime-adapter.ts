@@ -249,6 +249,8 @@ export interface WantedArtifact {
   readonly dryStart?: { readonly args: readonly string[]; readonly timeoutMs: number };
   /** Installs this version at its own path and points the symlink to it. If absent, the symlink is followed. */
   readonly release?: WantedRelease;
+  /** The version as a directory's name. Set if the manifest leaves it to the host whether a symlink is followed. */
+  readonly versionName?: string;
   /** What the download installs; if absent, the download decides. */
   readonly layout?: 'file' | 'directory' | 'package';
   /** Further files that are replaced together with the binary; absent if there are none. */

@@ -18,6 +18,7 @@ import { stageDirectory } from '../kinds/tree/stage-directory.ts';
 import { type MainFile, stageFiles } from '../kinds/tree/stage-files.ts';
 import { claimedRelease } from '../tree/inventory.ts';
 import { CompanionFiles } from './companion-files.ts';
+import { versionedRelease } from './versioned-release.ts';
 
 /** One acquisition of a release. */
 export interface Acquisition {
@@ -65,30 +66,35 @@ export function requireUrl({ url, installedChecksum, checksum }: WantedArtifact)
 }
 
 async function download(job: Acquisition, fetcher: Fetcher): Promise<string> {
-  const { artifact, target, settings, options } = job;
+  const { target, settings, options } = job;
+  const versioned = await versionedRelease(job.artifact, settings);
+  const { artifact } = versioned ?? job;
   const { member, layout, url } = artifact;
-  const fetched = member === null ? target : fetchedPath(target);
+  const stage = (main: MainFile, files = artifact.files ?? []): Promise<string> =>
+    versioned ? stageFiles(main, { ...artifact, files }, fetcher, settings) : withListedFiles(job, main, fetcher);
+  // After a crash, a binary at `target` would be installed in place.
+  const fetched = member === null && versioned === null ? target : fetchedPath(target);
   await fetcher.download(artifact, fetched);
   if (layout === 'package' || (layout === undefined && (await isDebianPackage(fetched)))) {
     return (await stagePackage(fetched, artifact, settings, options.signal)).checksum;
   }
-  if (member === null)
-    return withListedFiles(job, { path: target, checksum: artifact.checksum, archive: null }, fetcher);
+  if (member === null) return stage({ path: fetched, checksum: artifact.checksum, archive: null });
   const archive = { path: fetched, url, signal: options.signal };
   if (layout === 'directory') return stageDirectory(archive, member, artifact, settings);
   const isUnspecified = layout === undefined && artifact.files === undefined;
   const companions = new CompanionFiles(archive, member, resolveLinks(settings.installPath), settings.hashes);
-  const compares = isUnspecified && artifact.release === undefined;
+  const compares = isUnspecified && (artifact.release === undefined || versioned !== null);
   const checksum = await fetcher.unpack({
     ...{ archive: fetched, url, member, target },
     ...(compares && { onOtherFile: (entry) => companions.compare(entry) }),
   });
-  if (isUnspecified && (await programType(target)) === 'script') {
+  const isWhole = versioned?.hasSameShape === true && companions.changed.length > 0;
+  if (isWhole || (isUnspecified && (await programType(target)) === 'script')) {
     await rm(target);
     return stageDirectory(archive, member, artifact, settings);
   }
-  companions.requireUnchanged();
-  return withListedFiles(job, { path: target, checksum, archive: fetched }, fetcher);
+  if (versioned === null) companions.requireUnchanged();
+  return stage({ path: target, checksum, archive: fetched }, artifact.files ?? companions.changed);
 }
 
 /** A binary that replaces a release of several files is staged too, because the old inventory must go with it. */

@@ -19,6 +19,7 @@ import { ownFiles } from '../tree/own-files.ts';
 import { isSharedDirectory, prefixOf } from '../tree/shared-directory.ts';
 import { contentOf, entryOnDisk, isDocument, isLibrary, lstatIfThere, someOf } from '../tree/tree-entry.ts';
 import { requireUrl } from './acquire-release.ts';
+import { versionedRelease } from './versioned-release.ts';
 
 const NAMED_FILES = 20;
 
@@ -43,7 +44,10 @@ export async function checkRelease(
   return notes;
 }
 
-async function checkLayout(artifact: WantedArtifact, settings: ReleaseSettings, single: SingleFile): Promise<string[]> {
+async function checkLayout(wanted: WantedArtifact, settings: ReleaseSettings, single: SingleFile): Promise<string[]> {
+  const versioned = await versionedRelease(wanted, settings);
+  const artifact = versioned?.artifact ?? wanted;
+  const notes = versioned ? [versioned.note] : [];
   const { layout, member, files, url } = artifact;
   const binary = resolveLinks(settings.installPath);
   if (layout === 'package' || (layout === undefined && /\.deb($|\?)/.test(url))) {
@@ -53,18 +57,18 @@ async function checkLayout(artifact: WantedArtifact, settings: ReleaseSettings, 
       : '; without allow_packages in agent.yaml, it is refused if it has maintainer scripts or system files';
     return [`dpkg upgrades the package ${name}${limit}`];
   }
-  if (files !== undefined) {
+  if (files !== undefined || (versioned !== null && layout !== 'directory')) {
     const { root, link, paths } = await destinationOfFiles(artifact, settings);
     const existing = paths.map((path) => join(root, path)).filter((path) => lstatIfThere(path) !== null);
     for (const path of link === null ? existing : [link.path]) await requireReplaceable(path);
-    return [];
+    return notes;
   }
   const runsScript = lstatIfThere(binary)?.isFile() && (await programType(binary)) === 'script';
   if (
     member !== null &&
     (layout === 'directory' || (layout === undefined && runsScript && basename(member) === basename(binary)))
   ) {
-    return checkDirectory(artifact, member, settings);
+    return [...notes, ...(await checkDirectory(artifact, member, settings))];
   }
   await single.requirePlace(artifact, knownChecksum(artifact));
   return [];

@@ -3,7 +3,7 @@ import type { FileHashes } from '../../host/file-hash.ts';
 import { programType } from '../../host/file-type.ts';
 import type { ArchiveEntry, ArchiveToRead } from '../artifacts/archive/archive-entry.ts';
 import { readMember } from '../artifacts/archive/member-file.ts';
-import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { RuntimeError, type WantedFile } from '../contract/runtime-adapter.ts';
 import { isSharedDirectory } from '../tree/shared-directory.ts';
 import { isDocument, isLibrary, lstatIfThere, someOf } from '../tree/tree-entry.ts';
 
@@ -16,7 +16,8 @@ export class CompanionFiles {
   readonly #member: string;
   readonly #binary: string;
   readonly #hashes: FileHashes;
-  readonly #changed: string[] = [];
+  /** By their installed paths. */
+  readonly changed: WantedFile[] = [];
 
   constructor(archive: ArchiveToRead, member: string, binary: string, hashes: FileHashes) {
     this.#archive = archive;
@@ -33,15 +34,15 @@ export class CompanionFiles {
     // In /usr/local/bin, another program of the archive is a tool, or a component with rollouts of its own.
     if (isSharedDirectory(dirname(installed)) && !isLibrary(path) && (await programType(installed)) !== null) return;
     if ((await readMember(this.#archive, entry, null)) !== (await this.#hashes.of(installed)))
-      this.#changed.push(installed);
+      this.changed.push({ path: installed, member: entry.name, url: '', checksum: '' });
   }
 
   /** @throws RuntimeError `release_has_more` */
   requireUnchanged(): void {
-    if (this.#changed.length === 0) return;
+    if (this.changed.length === 0) return;
     throw new RuntimeError(
       'release_has_more',
-      `${this.#archive.url} also changes ${someOf(this.#changed)}, which would keep the old content next to the new binary: set "layout: directory" in the manifest or list the files in "target_files", or set "layout: file" to install only the binary`,
+      `${this.#archive.url} also changes ${someOf(this.changed.map(({ path }) => path))}, which would keep the old content next to the new binary: set "layout: directory" in the manifest or list the files in "target_files", or set "layout: file" to install only the binary`,
     );
   }
 }

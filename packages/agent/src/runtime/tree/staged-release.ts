@@ -5,7 +5,7 @@ import { removeDurably, removeFolderIfEmpty, replaceFile, syncFolder } from '../
 import { checksumOf } from '../../host/file-hash.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { ancestorsOf, resolveLinks } from '../../host/resolve-links.ts';
-import { directoriesOf } from './copy-tree.ts';
+import { directoriesOf, setOwnerAndMode } from './copy-tree.ts';
 import { type Inventory, inventoryPath } from './inventory.ts';
 import { moveOwnFiles } from './own-files.ts';
 import { isKeyFile } from './protected-files.ts';
@@ -96,6 +96,12 @@ export function readStaged(staging: string): StagedRelease | null {
   return JSON.parse(readFileSync(record, 'utf8')) as StagedRelease;
 }
 
+/** Whether a symlink moves from `OLD/NAME` to `NEW/NAME`, so that the directory above the root belongs to the release. */
+export function isNested({ root, link }: Pick<StagedTree, 'root' | 'link'>): boolean {
+  if (link === null || root === link.oldRoot) return false;
+  return basename(root) === basename(link.oldRoot) && dirname(dirname(root)) === dirname(dirname(link.oldRoot));
+}
+
 export function isSwitchStarted(staging: string): boolean {
   return lstatIfThere(stagingPaths(staging).trash) !== null;
 }
@@ -108,6 +114,12 @@ export async function placeStagedTree(staging: string, staged: StagedTree): Prom
   const { tree: from, trash } = stagingPaths(staging);
   const { root: to, entries, layout } = staged;
   const binary = join(to, staged.binary);
+  const like = staged.link && isNested(staged) ? lstatIfThere(dirname(staged.link.oldRoot)) : null;
+  if (like !== null && lstatIfThere(to) === null) {
+    await mkdir(dirname(to), { recursive: true });
+    await setOwnerAndMode(dirname(to), like, like.mode & 0o7777);
+    await syncFolder(dirname(dirname(to)));
+  }
   const replacing = entries.filter(
     (entry) => entry.type !== 'directory' && (isCode(entry) || (layout === 'files' && !isKeyFile(entry.path))),
   );

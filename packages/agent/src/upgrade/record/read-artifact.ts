@@ -127,7 +127,12 @@ function readDryStart({ args, timeoutMs }: DryStart): NonNullable<WantedArtifact
 }
 
 /** Where a replaced link is to lead to; nothing when links are followed. */
-function readRelease({ linkPolicy, releaseName, targetVersion }: UpgradePayload): Pick<WantedArtifact, 'release'> {
+function readRelease({
+  linkPolicy,
+  releaseName,
+  targetVersion,
+}: UpgradePayload): Pick<WantedArtifact, 'release' | 'versionName'> {
+  if (linkPolicy === LinkPolicy.UNSPECIFIED) return { versionName: safeName(targetVersion) };
   if (linkPolicy !== LinkPolicy.REPLACE) return {};
   // A rollback must not fail because its version is not a valid directory name.
   if (releaseName === '') return { release: { name: safeName(targetVersion), anyWithContent: true } };

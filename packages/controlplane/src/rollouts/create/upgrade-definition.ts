@@ -155,7 +155,7 @@ async function upgradeOfManifest(
     resync: manifest.state_compatibility.resync,
     recovery_plan: manifest.recovery_plan ?? request.recovery_plan ?? null,
     drift_policy: request.drift_policy ?? manifest.drift ?? 'fail',
-    link_policy: manifest.link,
+    link_policy: manifest.link ?? 'follow',
     hooks: hooksOf(runtime, manifest.binary_name, manifest.hooks),
     release_name: releaseName,
     release_spec: releaseSpecOfManifest(manifest),

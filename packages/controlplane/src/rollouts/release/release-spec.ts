@@ -23,6 +23,8 @@ export interface ReleaseSpec {
   readonly container_args?: WireArgsChange;
   /** The manifest has `drift: fail` written out. */
   readonly refuse_first_write?: true;
+  /** The manifest has `link: follow` written out. */
+  readonly follow_link?: true;
 }
 
 /** A rollout's row or draft. The value is null, or absent in a group's drafts from 0.1.0, if there is nothing to say. */
@@ -44,6 +46,7 @@ export function releaseSpecOfManifest(manifest: UpgradeManifest): ReleaseSpec | 
     ...(fork?.halt_config && fork.halt_height && { halt_config: wireHaltConfig(fork.halt_config, fork.halt_height) }),
     ...(free_space_gb !== undefined && { free_space_gb }),
     ...(container && { container_args: wireArgsChange(container.args) }),
+    ...(manifest.link === 'follow' && { follow_link: true }),
     ...(drift === 'fail' && { refuse_first_write: true }),
   };
   return Object.keys(spec).length === 0 ? null : spec;

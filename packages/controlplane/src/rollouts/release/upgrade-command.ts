@@ -227,6 +227,7 @@ export function upgradePayload(input: CommandInput): Buffer {
   const url = !isUpgrade && wanted.contents !== null ? '' : wanted.url;
   const checkpoint = checkpointPolicyOf(rollout, input.preset ?? null, row.previous_version, Boolean(input.fork));
   const timeoutMs = Math.ceil(1000 * (input.runtime?.budgets.checkpoint_seconds ?? 0));
+  const unlessReplaced = releaseSpecOf(rollout).follow_link ? LinkPolicy.FOLLOW : LinkPolicy.UNSPECIFIED;
   const payload: UpgradePayload = create(UpgradePayloadSchema, {
     attemptId: input.attemptId,
     operation: OPERATION_ON_WIRE[input.operation],
@@ -241,7 +242,7 @@ export function upgradePayload(input: CommandInput): Buffer {
       ...config,
       lastWrittenChecksum: input.lastWritten[config.path] ?? '',
     })),
-    linkPolicy: rollout.link_policy === 'replace' ? LinkPolicy.REPLACE : LinkPolicy.FOLLOW,
+    linkPolicy: rollout.link_policy === 'replace' ? LinkPolicy.REPLACE : unlessReplaced,
     // A rollback links to the directory that holds the previous version, whatever its name.
     releaseName: isUpgrade ? (rollout.release_name ?? '') : '',
     driftPolicy: rollout.drift_policy === 'overwrite' ? DriftPolicy.OVERWRITE : DriftPolicy.FAIL,

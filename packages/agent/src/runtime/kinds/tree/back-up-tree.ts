@@ -11,7 +11,7 @@ import { copyTree, firstDamaged, syncTree } from '../../tree/copy-tree.ts';
 import { type InstalledRelease, identifyRelease, inventoryPath, rootOf } from '../../tree/inventory.ts';
 import { ownFiles } from '../../tree/own-files.ts';
 import { isProtected } from '../../tree/protected-files.ts';
-import type { StagedTree } from '../../tree/staged-release.ts';
+import { isNested, type StagedTree } from '../../tree/staged-release.ts';
 import { contentOf, entryOnDisk, isCode, lstatIfThere, someOf, type TreeEntry } from '../../tree/tree-entry.ts';
 import { copiesOf, type TreeBackup, writeReleaseBackup } from '../release-backup.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
@@ -38,7 +38,9 @@ export async function planSwitch(
       ? await replacedDirectory(root, staged, installed, settings, overwritesEdits)
       : await replacedFiles(root, staged, installed, settings);
   const incoming = new Set(staged.entries.flatMap(({ path }) => [...ancestorsOf(path), path]));
-  const added = ['', ...incoming].map((path) => join(staged.root, path)).filter((path) => lstatIfThere(path) === null);
+  const added = [...(isNested(staged) ? ['..'] : []), '', ...incoming]
+    .map((path) => join(staged.root, path))
+    .filter((path) => lstatIfThere(path) === null);
   const outgoing = link === null ? await replaceable(staging, staged, replaced) : [];
   if (link !== null) await requireReplaceable(link.path);
   await requireSameFileSystem(staging, staged);

@@ -7,7 +7,7 @@ import { ancestorsOf, isWithin, resolveLinks } from '../../../host/resolve-links
 import { RuntimeError, type WantedRelease } from '../../contract/runtime-adapter.ts';
 import { releasePath } from '../../release/release-path.ts';
 import { isSharedDirectory } from '../../tree/shared-directory.ts';
-import type { StagedTree } from '../../tree/staged-release.ts';
+import { isNested, type StagedTree } from '../../tree/staged-release.ts';
 import { lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 
@@ -80,7 +80,7 @@ export async function linkedDestination(
  * cannot if it is a mount point or has an ACL.
  */
 export async function stagingPlace({ root, binary, link }: Destination, layout: StagedTree['layout']): Promise<string> {
-  if (link !== null) return dirname(root);
+  if (link !== null) return dirname(isNested({ root, link }) ? dirname(root) : root);
   if (layout === 'files') return dirname(join(root, binary));
   if (lstatIfThere(root) === null) return dirname(root);
   const isPlain = (await extendedAttributesOf(root)).names.every((name) => name === 'security.selinux');

@@ -1,9 +1,9 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { keyFileKind } from '@hoodcloud/domain/node/key-files';
 import { programType } from '../../../host/file-type.ts';
 import { isWithin, resolveLinks } from '../../../host/resolve-links.ts';
-import { RuntimeError, type WantedArtifact } from '../../contract/runtime-adapter.ts';
+import { RuntimeError, type WantedArtifact, type WantedFile } from '../../contract/runtime-adapter.ts';
 import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
 import { copyTree } from '../../tree/copy-tree.ts';
 import { inventoryPath } from '../../tree/inventory.ts';
@@ -41,7 +41,7 @@ export async function destinationOfFiles(
   const oldRoot = destination.link?.oldRoot ?? '/';
   const paths: string[] = [];
   for (const file of files) {
-    const path = resolveLinks(resolve(dirname(binary), file.path));
+    const path = listedPath(file, files, settings);
     const inRoot = relative(oldRoot, path);
     if (!isWithin(oldRoot, path))
       throw refused(path, `it is outside ${oldRoot}, which the symlink points to: use link: follow`);
@@ -56,6 +56,18 @@ export async function destinationOfFiles(
     paths.push(inRoot);
   }
   return { ...destination, paths };
+}
+
+/** A bare name goes beside the binary, unless `release_files` says where this host keeps the file of that name. */
+export function listedPath(
+  { path }: WantedFile,
+  all: readonly WantedFile[],
+  { installPath, releaseFiles = [] }: ReleaseSettings,
+): string {
+  const beside = (name: string): string => resolveLinks(resolve(dirname(resolveLinks(installPath)), name));
+  const [own, second] = releaseFiles.filter((allowed) => basename(allowed) === path).map((one) => resolveLinks(one));
+  const isElsewhere = own !== undefined && second === undefined && !all.some((file) => beside(file.path) === own);
+  return isElsewhere ? own : beside(path);
 }
 
 /**
