@@ -2,6 +2,7 @@ import { MAX_NAMED_NODES, type Reason } from '../reasons/reasons.ts';
 import type { RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
 import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import { effectiveControls } from '../state/effective-controls.ts';
 import { isEndedNode, isInFlight } from '../state/node-upgrade-status.ts';
 import type { RolloutControlKind } from '../state/rollout-control.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
@@ -165,7 +166,10 @@ function checkSilence({ rollout, rows, fleet, coverage }: RolloutWorld, codes: r
 const wantsRollback = (row: RolloutNodeFacts) => row.attemptDirection === 'rollback' && wantsAttempt(row);
 
 /** The end of a rollout hides no node that it left behind. */
-function checkSummary({ rollout, rows, coverage }: RolloutWorld, { code, params, nodeIds = [] }: Reason): void {
+function checkSummary(
+  { rollout, rows, controls, coverage }: RolloutWorld,
+  { code, params, nodeIds = [] }: Reason,
+): void {
   const seen = () => JSON.stringify({ code, params, rows });
   const left = rows.filter((row) => row.status === 'succeeded' || hasUnknownOutcome(row));
   if (rollout.direction === 'rollback' && rollout.status !== 'canceled' && code !== 'canceled_by_operator') {
@@ -174,7 +178,9 @@ function checkSummary({ rollout, rows, coverage }: RolloutWorld, { code, params,
   }
   const skipped = rows.filter((row) => row.status === 'skipped');
   if (code !== 'all_nodes_ended' || skipped.length === 0) return;
-  coverage.hold('skips_are_reported', params.not_upgraded === skipped.length && !skipped.some(wantsAttempt), seen);
+  // Nothing starts after a cancel, so a retry that bypassed the API's refusal is not owed. Its node must still be counted.
+  const owesRetry = effectiveControls(controls).cancel === null && skipped.some(wantsAttempt);
+  coverage.hold('skips_are_reported', params.not_upgraded === skipped.length && !owesRetry, seen);
 }
 
 /** What must hold for every decision, before it is applied. */
