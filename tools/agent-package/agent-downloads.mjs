@@ -49,20 +49,27 @@ export async function writeAgentDownloads(folder, architectures = servedArchitec
   if (process.platform !== 'linux' || architectures.length === 0) return;
   mkdirSync(folder, { recursive: true });
   for (const arch of architectures) {
-    const archive = await agentArchive(arch);
+    const program = await agentProgram(arch);
+    const archive = await agentArchive(program, arch);
     const target = join(folder, basename(archive));
     // By rename, because a gateway may be serving the old file.
     copyFileSync(archive, `${target}.new`);
     renameSync(`${target}.new`, target);
     const checksum = createHash('sha256').update(readFileSync(target)).digest('hex');
     writeFileSync(`${target}.sha256`, `${checksum}  ${basename(target)}\n`);
+    const shipped = {
+      platform: `linux/${arch === 'x64' ? 'amd64' : arch}`,
+      version: JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version,
+      archive_checksum: `sha256:${checksum}`,
+      binary_checksum: `sha256:${createHash('sha256').update(readFileSync(program)).digest('hex')}`,
+    };
+    writeFileSync(`${target}.json`, `${JSON.stringify(shipped)}\n`);
   }
   copyFileSync(join(DEPLOY, 'join.sh'), join(folder, 'join.sh'));
 }
 
 /** Cached beside the binary, by the hash of the installer. */
-async function agentArchive(arch) {
-  const program = await agentProgram(arch);
+async function agentArchive(program, arch) {
   const hash = createHash('sha256');
   for (const file of INSTALLER) hash.update(readFileSync(join(DEPLOY, file)));
   const target = join(dirname(program), hash.digest('hex').slice(0, 16), `hoodcloud-agent-linux-${arch}.tar.gz`);

@@ -67,7 +67,7 @@ async function fetchPackage(spec: string, integrity: string | undefined, target:
 }
 
 /** A cache directory that `fill` makes once per machine; an unfinished one never has the final name. */
-async function cached(name: string, fill: (directory: string) => Promise<void>): Promise<string> {
+export async function cached(name: string, fill: (directory: string) => Promise<void>): Promise<string> {
   // Under root, the release's Postgres runs as another user, who must reach its binaries.
   const cache = process.getuid?.() === 0 ? sharedCacheDir() : cacheDir();
   const target = join(cache, name);

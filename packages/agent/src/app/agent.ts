@@ -26,6 +26,7 @@ import { ComponentProbes } from '../probes/component-probes.ts';
 import { NodeRotation } from '../readiness/node-rotation.ts';
 import { CommandCredentials } from '../runtime/artifacts/download/command-credentials.ts';
 import { openBackups } from '../runtime/kinds/open-backups.ts';
+import type { Handover } from '../self-upgrade/handover.ts';
 import { isOwnComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
@@ -43,15 +44,18 @@ import { StagedCommands } from '../upgrade/staging/staged-commands.ts';
 import { notSwapped, otherPlan, Staging } from '../upgrade/staging/staging.ts';
 import { type HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 import { mayPrepare, refuseCommand, refusePreflight, requireNothingUnderWay } from './observe-mode.ts';
+import { agentUpgradeTarget } from './upgrade-agent.ts';
 
 /** What the nodes of one agent share. */
 export interface HostParts {
   /** The `host` label to ask for; empty for none. */
   readonly label: string;
   readonly shared: SharedByAdapters;
-  /** The node that reports upgrades of the agent itself. */
-  readonly agentNode: AgentConfig | undefined;
-  /** Null on a host with one node, whose upgrades the control plane already keeps apart. */
+  /** Of the agent's own binary; empty if it runs as a script. */
+  readonly agentChecksum: string;
+  /** The `state_dir` of the node that reports an upgrade of the agent itself. */
+  readonly upgradingNodeDir: (order: Handover) => string;
+  /** Null if the agent runs as a script, which is never upgraded. */
   readonly restartGate: RestartGate | null;
 }
 
@@ -161,9 +165,13 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   };
   const stagedCommands = await StagedCommands.open(config.state_dir);
   const staging = new Staging(environment, stagedCommands, reports.onProgress);
-  const handler: UpgradeHandler = new UpgradeHandler(environment, components, reports, staging);
+  // Heartbeats leave out an agent that agent.yaml does not list, so no rollout can target it.
+  const unlisted = host.agentChecksum === '' || ownComponent(config) ? [] : [agentUpgradeTarget(config, shared)];
+  const handler: UpgradeHandler = new UpgradeHandler(environment, [...components, ...unlisted], reports, staging);
   const selfUpgrade = new SelfUpgrade({
     stateDir: hostStateDir(config),
+    nodeDir: config.state_dir,
+    prepare: async () => unlisted[0]?.runtime.prepare(),
     binaryName: ownComponent(config)?.binary_name ?? null,
     store,
     systemctl: shared.systemctl,
@@ -192,7 +200,11 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     credential: credential.credential,
     log,
     listener: {
-      hello: async () => ({ ...(await hello(nonce, host.label, heartbeat, router)), observeOnly }),
+      hello: async () => ({
+        ...(await hello(nonce, host.label, heartbeat, router)),
+        agentChecksum: host.agentChecksum,
+        observeOnly,
+      }),
       onWelcome: (welcome) => {
         contact.connected();
         router.onSession();
@@ -230,7 +242,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   });
   await handler.resume(({ binaryName }) => !selfUpgrade.owns(binaryName));
   void gate?.track(handler.idle());
-  if (config === host.agentNode) await selfUpgrade.resume(signal);
+  await selfUpgrade.resume(host.upgradingNodeDir, signal);
   const activations = new ActivationWatch({
     orders: stagedCommands,
     components: components.filter(({ binaryName }) => !selfUpgrade.owns(binaryName)),

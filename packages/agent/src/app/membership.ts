@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isSea } from 'node:sea';
 import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { chooseNode, nodeName, nodesOf, selectNodes } from '../config/host-nodes.ts';
@@ -10,7 +11,7 @@ import { DiskReserve } from '../host/disk-reserve.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
 import { backupRoot } from '../runtime/backup/backup-root.ts';
 import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
-import { ownComponent } from '../self-upgrade/own-component.ts';
+import { agentComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import { type AgentCredential, forgetCredential, loadCredential, storeCredential } from '../state/agent-credential.ts';
 import { openOperations } from '../upgrade/record/attempt-record.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
@@ -93,7 +94,9 @@ export async function leaveHost(
   }
   const shared = sharedByAdapters();
   for (const config of nodes) {
-    for (const component of config.components) {
+    // An upgrade of the agent leaves a start lock on its unit, whether or not agent.yaml lists it.
+    const unlisted = isSea() && node === undefined && !ownComponent(config) ? [agentComponent(config)] : [];
+    for (const component of [...config.components, ...unlisted]) {
       const reserve = new DiskReserve(config.state_dir, component.binary_name);
       const leaving = adapterFor(config, component, shared)
         .leave()
@@ -118,8 +121,7 @@ async function listBackupFolders(stateDir: string, nodes: readonly AgentConfig[]
 
 /** A reinstalled agent resumes open attempts on nodes, but must not resume an upgrade of the agent itself. */
 async function abandonOwn(config: AgentConfig): Promise<void> {
-  const own = ownComponent(config);
-  if (own === undefined) return;
+  const own = agentComponent(config);
   await abandonOwnAttempts(await AttemptStore.open(config.state_dir, () => undefined), own.binary_name);
 }
 

@@ -1,13 +1,15 @@
+import { isSea } from 'node:sea';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { hostLabel, nodeName, nodesOf } from '../config/host-nodes.ts';
 import { AgentError, describeError } from '../errors/agent-error.ts';
+import { hashFile } from '../host/file-hash.ts';
 import { lockProcess } from '../host/process-lock.ts';
 import { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import { Handovers } from '../self-upgrade/handover.ts';
-import { ownComponent } from '../self-upgrade/own-component.ts';
+import { upgradingNode } from '../self-upgrade/own-component.ts';
 import { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { type HostParts, openNode, type ReadyNode } from './agent.ts';
 
@@ -23,8 +25,9 @@ export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSi
   const host: HostParts = {
     label: hostLabel(config),
     shared: sharedByAdapters(),
-    agentNode: nodes.find((node) => ownComponent(node) !== undefined) ?? nodes[0],
-    restartGate: nodes.length === 1 ? null : new RestartGate(new Handovers(config.state_dir)),
+    agentChecksum: isSea() ? await hashFile('/proc/self/exe') : '',
+    upgradingNodeDir: ({ nodeDir }) => upgradingNode(config, nodeDir).state_dir,
+    restartGate: isSea() ? new RestartGate(new Handovers(config.state_dir)) : null,
   };
   const [only] = nodes;
   if (only !== undefined && nodes.length === 1) return (await openNode(only, host, log))(signal);

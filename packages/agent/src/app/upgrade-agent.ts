@@ -1,15 +1,14 @@
 import type { CommandResult } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
-import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
+import { adapterFor, type SharedByAdapters, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
-import { nodesOf } from '../config/host-nodes.ts';
 import { gatewayFiles } from '../connection/gateway-files.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { lockProcess } from '../host/process-lock.ts';
 import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
 import { Handovers } from '../self-upgrade/handover.ts';
-import { ownComponent } from '../self-upgrade/own-component.ts';
+import { agentComponent, upgradingNode } from '../self-upgrade/own-component.ts';
 import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import type { Component } from '../upgrade/executor/component.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
@@ -21,26 +20,26 @@ import { UpgradeHandler } from '../upgrade/upgrade-handler.ts';
  * Idempotent.
  */
 export async function upgradeAgent(host: AgentConfig, log: Logger): Promise<void> {
-  const config = nodesOf(host).find((node) => ownComponent(node) !== undefined) ?? host;
-  const own = ownComponent(config);
-  if (own === undefined) {
-    throw new AgentError(
-      'unknown_component',
-      'the agent is no longer listed under components in its configuration: add it again',
-    );
-  }
+  const orders = new Handovers(host.state_dir);
+  const config = upgradingNode(host, (await orders.order())?.nodeDir);
   const lock = await lockProcess(`self-upgrade ${host.state_dir}`);
   if (lock === null) throw new AgentError('already_running', 'the agent of this host is already being upgraded');
   try {
     const store = await AttemptStore.open(config.state_dir, (path, error) =>
       log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
     );
-    const runtime = adapterFor(config, own, { ...sharedByAdapters(), gateway: gatewayFiles(config) });
-    const component = { binaryName: own.binary_name, dataDir: own.data_dir, backupHome: own.backup_dir, runtime };
-    await carryOut(new Handovers(host.state_dir), store, component, log);
+    const component = agentUpgradeTarget(config, { ...sharedByAdapters(), gateway: gatewayFiles(config) });
+    await carryOut(orders, store, component, log);
   } finally {
     lock.close();
   }
+}
+
+/** The agent, as the executor needs it. */
+export function agentUpgradeTarget(config: AgentConfig, shared: SharedByAdapters): Component {
+  const own = agentComponent(config);
+  const runtime = adapterFor(config, own, shared);
+  return { binaryName: own.binary_name, dataDir: own.data_dir, backupHome: own.backup_dir, runtime };
 }
 
 async function carryOut(orders: Handovers, store: AttemptStore, component: Component, log: Logger): Promise<void> {

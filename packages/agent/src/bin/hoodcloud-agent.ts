@@ -121,6 +121,11 @@ program
     await upgradeAgent(await loadConfig(options.config), agentLog());
   });
 
+program.command('replace-installed', { hidden: true }).action(async () => {
+  const { replaceAgent } = await import('../app/replace-agent.ts');
+  process.stdout.write(`${await replaceAgent(await loadConfig(DEFAULT_CONFIG))}\n`);
+});
+
 program
   .command(SUPERVISE, { hidden: true })
   .argument('<folder>')

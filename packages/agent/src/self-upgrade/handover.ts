@@ -19,6 +19,8 @@ export interface Handover {
   readonly deadlineAtMs: number;
   /** The installation that received the command. Any other installation ignores it. */
   readonly installId: string;
+  /** The `state_dir` of the node that received the command. Agents before 0.3.0 do not record it. */
+  readonly nodeDir?: string;
 }
 
 /** Stores the request and result of an agent upgrade on disk, because the writer may exit before they are read. */
@@ -46,16 +48,16 @@ export class Handovers {
   async order(): Promise<Handover | null> {
     const read = await this.#read('order.json');
     if (read === null) return null;
-    const { command, deadlineAtMs, installId } = read as unknown as Omit<Handover, 'command'> & {
+    const { command, ...rest } = read as unknown as Omit<Handover, 'command'> & {
       command: JsonValue;
     };
-    return { command: fromJson(CommandSchema, command), deadlineAtMs, installId };
+    return { command: fromJson(CommandSchema, command), ...rest };
   }
 
   /** On the disk when it resolves. */
-  async give({ command, deadlineAtMs, installId }: Handover): Promise<void> {
+  async give({ command, ...rest }: Handover): Promise<void> {
     await rm(join(this.#folder, 'result.json'), { force: true });
-    await this.#write('order.json', { command: toJson(CommandSchema, command), deadlineAtMs, installId });
+    await this.#write('order.json', { command: toJson(CommandSchema, command), ...rest });
   }
 
   /** Null until the upgrade has finished. */

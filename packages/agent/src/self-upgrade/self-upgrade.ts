@@ -9,6 +9,7 @@ import {
   type PreflightResult,
   PreflightResultSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
+import { AGENT_BINARY_NAME, shippedAgentUrl } from '@hoodcloud/domain/release/agent-binary';
 import { phaseOfStep, UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Logger } from 'pino';
 import { AgentError, describeError } from '../errors/agent-error.ts';
@@ -19,7 +20,7 @@ import type { AttemptRecord } from '../upgrade/record/attempt-record.ts';
 import { refusal } from '../upgrade/record/attempt-result.ts';
 import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import type { HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
-import { Handovers } from './handover.ts';
+import { type Handover, Handovers } from './handover.ts';
 import { UPGRADE_UNIT } from './own-component.ts';
 
 const POLL_MS = 500;
@@ -28,8 +29,12 @@ const START_MS = 30_000;
 
 export interface SelfUpgradeParts {
   readonly stateDir: string;
-  /** The agent's own `binary_name`; null if it is not a component of this host. */
+  /** The `state_dir` of this node. */
+  readonly nodeDir: string;
+  /** The agent's `binary_name` in agent.yaml. Null if it is not listed, and takes only the agent that the server ships. */
   readonly binaryName: string | null;
+  /** Sets up the start lock of an agent that is not listed. Listed components get theirs at startup. */
+  readonly prepare: () => Promise<void>;
   readonly store: AttemptStore;
   readonly systemctl: Systemctl;
   readonly reports: HandlerReports;
@@ -68,12 +73,16 @@ export class SelfUpgrade {
 
   /** Whether an attempt is one on the agent itself. */
   owns(binaryName: string | undefined): boolean {
-    return binaryName !== undefined && binaryName === this.#parts.binaryName;
+    return binaryName === (this.#parts.binaryName ?? (isSea() ? AGENT_BINARY_NAME : null));
   }
 
-  /** At startup, resumes watching a pending agent upgrade and makes sure that its unit is running. */
-  async resume(signal: AbortSignal): Promise<void> {
-    if ((await this.#orders.order()) === null) return;
+  /**
+   * At startup, resumes watching this node's pending agent upgrade and makes sure that its unit is running.
+   * @param nodeOf finds the `state_dir` of the node that reports an upgrade
+   */
+  async resume(nodeOf: (order: Handover) => string, signal: AbortSignal): Promise<void> {
+    const order = await this.#orders.order();
+    if (order === null || nodeOf(order) !== this.#parts.nodeDir) return;
     if ((await this.#orders.result()) === null) {
       await this.#startUnit().catch((error: unknown) => {
         this.#parts.log.error({ err: error }, `could not start the agent upgrade: see ${UPGRADE_UNIT}`);
@@ -118,10 +127,13 @@ export class SelfUpgrade {
 
   async #handOver(command: Command, deadlineAtMs: number): Promise<void> {
     if (!isSea()) throw notPackaged();
+    const { binaryName, nodeDir } = this.#parts;
+    if (binaryName === null) requireShipped(command);
+    await this.#parts.prepare();
     await this.#orders.create();
     // Not from the install path, which may hold a different version than the one known to work.
     await copyDurably('/proc/self/exe', this.#orders.program, { mode: 0o755, uid: 0, gid: 0 });
-    await this.#orders.give({ command, deadlineAtMs, installId: await this.#orders.installId() });
+    await this.#orders.give({ command, deadlineAtMs, nodeDir, installId: await this.#orders.installId() });
   }
 
   async #startUnit(): Promise<void> {
@@ -167,6 +179,17 @@ export class SelfUpgrade {
     await this.#orders.clear();
     this.#parts.reports.onResult(result);
   }
+}
+
+/** A manifest can name any file, and this one would run as root. */
+function requireShipped({ upgrade }: Command): void {
+  const { artifact, hooks = [] } = upgrade ?? {};
+  const isShipped = artifact?.member === AGENT_BINARY_NAME && artifact.url === shippedAgentUrl(artifact.checksum);
+  if (isShipped && artifact.files.length + hooks.length === 0) return;
+  throw new AgentError(
+    'self_upgrade_unavailable',
+    'this host takes only the agent that comes with the server: run `hoodctl agent upgrade`',
+  );
 }
 
 function underWay({ upgrade }: Command): AgentError {

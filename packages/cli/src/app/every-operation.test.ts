@@ -90,6 +90,9 @@ const COMMANDS: Readonly<Record<string, string>> = {
   removeChainFile: 'chain remove demo --file demo/runtime.yaml',
   getReleaseSettings: 'upgrade demo v2 --yes',
   putManifest: `manifest push ${MANIFEST}`,
+  listAgents: 'agent list',
+  upgradeAgents: 'agent upgrade',
+  cancelAgentUpgrade: 'agent cancel',
   createEnrollmentToken: 'join-command',
   listEnrollmentTokens: 'token list',
   revokeEnrollmentToken: `token revoke ${ID}`,
@@ -158,7 +161,7 @@ function answer({ method, path }: SentRequest): { status?: number; body: unknown
   if (/(audit|upgrades|sources|validators)$/.test(bare)) return { body: { items: [], next_cursor: null } };
   if (/chains$/.test(bare)) return { body: { items: [CHAIN] } };
   if (/nodes\?.*chain_profile_id=demo/.test(path)) return { body: { items: [NODE], next_cursor: null } };
-  if (/(batches|manifests|files|approvals)$/.test(bare)) return { body: { items: [] } };
+  if (/(batches|manifests|files|approvals|agents.*)$/.test(bare)) return { body: { items: [] } };
   if (/chains\/demo$/.test(bare)) return { body: CHAIN };
   if (/release/.test(bare) && method === 'GET') return { status: 404, body: {} };
   if (/timeline$/.test(bare)) return { body: { items: [], next_cursor: null } };

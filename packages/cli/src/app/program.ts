@@ -3,6 +3,7 @@ import { addApiKeyCommands } from '../access/api-key-commands.ts';
 import { addGrantCommands } from '../access/grant-commands.ts';
 import { addLoginCommand } from '../access/login-command.ts';
 import { addWhoamiCommand } from '../access/whoami-command.ts';
+import { addAgentCommands } from '../agents/agent-commands.ts';
 import { addApplyCommands } from '../apply/apply-commands.ts';
 import { addApprovalCommands } from '../approvals/approval-commands.ts';
 import { addChainCommands } from '../chains/chain-commands.ts';
@@ -79,6 +80,7 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
   addGroupCommands(program, act);
   addNodeCommands(program, act);
   addJoinCommands(program, act);
+  addAgentCommands(program, act);
   addOverviewCommand(program, act);
   addSigningCommand(program, act);
   addApprovalCommands(program, act);

@@ -1,4 +1,5 @@
 import {
+  agentVersionText,
   checkpointText,
   componentProblems,
   lagText,
@@ -22,7 +23,8 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
     node.chain_profile_id,
     node.node_type,
     stateText(node),
-    node.quarantined_at ? 'quarantined' : node.online ? 'online' : 'offline',
+    (node.quarantined_at ? 'quarantined' : node.online ? 'online' : 'offline') +
+      (node.agent_outdated ? ' (outdated)' : ''),
     node.height,
     node.lag_blocks,
     node.signing && SIGNING_LABELS[node.signing.status],
@@ -52,6 +54,7 @@ export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why' | 're
     ['Peers', readingText(node, 'peers') ?? undefined],
     ['Memory', readingText(node, 'memory_bytes') ?? undefined],
     ['Agent', agentOf(node, now)],
+    ['Agent version', agentVersionText(node) ?? undefined],
     ['Clock skew', node.clock_skew_ms === null ? undefined : `${node.clock_skew_ms} ms`],
     ...node.components.flatMap((part) => {
       const text = checkpointText(part);

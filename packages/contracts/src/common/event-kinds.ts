@@ -35,6 +35,7 @@ export const EVENT_KINDS = [
   'join_token_issued',
   'node_joined',
   'node_approved',
+  'node_agent_upgrade',
   'node_removed',
   'node_version_named',
   'node_quarantined',

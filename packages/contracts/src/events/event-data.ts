@@ -164,6 +164,11 @@ export const EVENT_DATA = {
     os: z.string().describe("The host's operating system, such as `linux`."),
     arch: z.string().describe("The host's CPU architecture, such as `amd64`."),
   }),
+  node_agent_upgrade: z.object({
+    status: z.string().describe("The status that the upgrade of the host's agent entered, such as `upgraded`."),
+    version: z.string().describe('The version of the new agent.'),
+    message: z.string().describe('Why it was left out or failed; otherwise empty.'),
+  }),
   node_approved: z.object({ reason: why }),
   node_removed: z.object({ name: z.string().describe('The name that the node had.'), reason: why }),
   node_version_named: z.object({

@@ -39,6 +39,7 @@ export const EVENT_SUBJECTS = {
   node_added: 'events.node.{nodeID}.added',
   join_token_issued: 'events.node.{nodeID}.join_token_issued',
   node_joined: 'events.node.{nodeID}.joined',
+  node_agent_upgrade: 'events.node.{nodeID}.agent_upgrade',
   node_approved: 'events.node.{nodeID}.approved',
   node_removed: 'events.node.{nodeID}.removed',
   node_version_named: 'events.node.{nodeID}.version_named',

@@ -45,6 +45,9 @@ export const PATHS = {
   nodeControl: (id: string, control: 'hold' | 'pin' | 'release' | 'approve' | 'remove') =>
     `/api/v1/nodes/${id}/${control}`,
   nodeVersion: (id: string, binary: string) => `/api/v1/nodes/${id}/components/${encodeURIComponent(binary)}/version`,
+  agents: '/api/v1/agents',
+  agentUpgrade: '/api/v1/agents/upgrade',
+  cancelAgentUpgrade: '/api/v1/agents/upgrade/cancel',
   enrollmentTokens: '/api/v1/enrollment-tokens',
   enrollmentToken: (id: string) => `/api/v1/enrollment-tokens/${id}`,
   chains: '/api/v1/chains',

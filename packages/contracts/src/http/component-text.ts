@@ -82,3 +82,8 @@ export function readingText(
   });
   return texts.join(', ') || null;
 }
+
+/** `0.3.0`, or `0.2.0 (outdated)`; null if the agent has never connected. */
+export function agentVersionText(node: Pick<NodeView, 'agent_version' | 'agent_outdated'>): string | null {
+  return node.agent_version ? `${node.agent_version}${node.agent_outdated ? ' (outdated)' : ''}` : null;
+}

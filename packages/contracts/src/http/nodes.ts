@@ -171,6 +171,8 @@ export const nodeSchema = z
       .string()
       .nullable()
       .describe('The platform that its agent reports, such as `linux/amd64`; null until it joins.'),
+    agent_version: z.string().nullable().optional().describe('The release of its agent; null until it connects.'),
+    agent_outdated: z.boolean().optional().describe('Whether the server has a newer agent for its host.'),
     components: z.array(nodeComponentSchema).describe('The binaries or containers that the node runs.'),
     holds: z.array(nodeHoldSchema).describe('The holds and pins in effect. Expired ones are not listed.'),
     created_at: timestampSchema.describe('When the node was registered.'),

@@ -12,6 +12,7 @@ export const ATTENTION_LABELS: Readonly<Record<AttentionView['kind'], string>> =
   fork_missed: 'Fork missed',
   source_failing: 'Source failing',
   node_pending: 'New node',
+  agent_outdated: 'Outdated agent',
 };
 
 /** `21 healthy, 3 upgrading`; empty classes are omitted. */

@@ -19,6 +19,7 @@ const attentionSchema = z.object({
       'source_failing',
       'fork_missed',
       'node_pending',
+      'agent_outdated',
     ])
     .describe('What needs an operator. Later releases may add kinds.'),
   severity: severitySchema.describe('How urgent it is.'),

@@ -1,4 +1,6 @@
 import type { Client } from '@temporalio/client';
+import { agentRoutes } from '../agent-upgrades/agent-routes.ts';
+import { agentUpgradeLoop } from '../agent-upgrades/agent-upgrade-loop.ts';
 import { eventRoutes } from '../api/routes/event-routes.ts';
 import { nodeRoutes } from '../api/routes/node-routes.ts';
 import { overrideRoutes } from '../api/routes/override-routes.ts';
@@ -85,6 +87,7 @@ export function composeFeatures(parts: Parts): Feature[] {
     { name: 'nodes', routes: nodeRoutes(db, chains) },
     { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
     { name: 'uploads', routes: uploadRoutes(db, chains) },
+    { name: 'agent-upgrades', routes: agentRoutes(db), reconcilers: [agentUpgradeLoop(db)] },
     { name: 'approvals', routes: approvalRoutes(db) },
     { name: 'overview', routes: overviewRoutes(db, chains) },
     chainsFeature(parts, parts.config.configPollMs, parts.config.manualRollouts),

@@ -23,7 +23,7 @@ export interface OpenCommand {
 
 /**
  * Writes the latest progress of each command that is unfinished and belongs to the reporting node.
- * @returns those commands
+ * @returns those of them that belong to a rollout
  */
 export async function writeProgress(tx: Db, batch: ReadonlyMap<string, PendingProgress>): Promise<OpenCommand[]> {
   const rows = [...batch].map(([id, { nodeId, latest }]) => ({
@@ -49,5 +49,5 @@ export async function writeProgress(tx: Db, batch: ReadonlyMap<string, PendingPr
     returning c.id, c.node_id as "nodeId", c.rollout_id as "rolloutId", c.rollout_node_id as "rolloutNodeId"`.execute(
     tx,
   );
-  return result.rows;
+  return result.rows.filter(({ rolloutId }) => rolloutId !== null);
 }

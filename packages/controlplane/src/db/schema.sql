@@ -27,8 +27,8 @@ create table adopted_manifests (
 create table agent_commands (
   id uuid default gen_random_uuid() not null,
   node_id uuid not null,
-  rollout_id uuid not null,
-  rollout_node_id uuid not null,
+  rollout_id uuid,
+  rollout_node_id uuid,
   attempt_id text not null,
   operation character varying(20) not null,
   payload bytea not null,
@@ -102,6 +102,20 @@ create table agent_sessions (
 CREATE INDEX agent_sessions_by_end ON public.agent_sessions USING btree (ended_at) WHERE (ended_at IS NOT NULL);
 CREATE INDEX agent_sessions_by_node ON public.agent_sessions USING btree (node_id, connected_at DESC);
 CREATE UNIQUE INDEX one_open_session_per_node ON public.agent_sessions USING btree (node_id) WHERE (ended_at IS NULL);
+
+create table agent_upgrades (
+  node_id uuid not null,
+  attempt_id uuid default gen_random_uuid() not null,
+  target jsonb not null,
+  status text default 'waiting'::text not null,
+  message text default ''::text not null,
+  baseline jsonb default '[]'::jsonb not null,
+  command_id uuid,
+  status_since timestamp with time zone default now() not null,
+  constraint agent_upgrades_pkey PRIMARY KEY (node_id),
+  constraint agent_upgrades_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
+  constraint agent_upgrades_status_check CHECK ((status = ANY (ARRAY['waiting'::text, 'upgrading'::text, 'verifying'::text, 'rolling_back'::text, 'upgraded'::text, 'skipped'::text, 'manual'::text, 'failed'::text])))
+);
 
 create table api_keys (
   id uuid default gen_random_uuid() not null,
@@ -501,6 +515,8 @@ create table nodes (
   reference_grew_at timestamp with time zone,
   signing jsonb,
   signed_at timestamp with time zone,
+  agent_version text,
+  agent_checksum text,
   constraint nodes_name_key UNIQUE (name),
   constraint nodes_pkey PRIMARY KEY (id),
   constraint nodes_application_health_check CHECK (((application_health)::text = ANY ((ARRAY['ok'::character varying, 'degraded'::character varying, 'critical'::character varying, 'unknown'::character varying])::text[]))),
@@ -884,6 +900,14 @@ create table seen_artifacts (
   checksum character varying(64) not null,
   first_seen_at timestamp with time zone default now() not null,
   constraint seen_artifacts_pkey PRIMARY KEY (checksum)
+);
+
+create table shipped_agents (
+  platform text not null,
+  version text not null,
+  archive_checksum text not null,
+  binary_checksum text not null,
+  constraint shipped_agents_pkey PRIMARY KEY (platform)
 );
 
 create table stored_chain_files (

@@ -2,6 +2,8 @@ import type { Db } from '../db/database.ts';
 import type { PrepareChain } from '../enrollment/enroll-host.ts';
 import { publishEndpoint } from '../enrollment/enrollment-endpoint.ts';
 import { type GatewayIdentity, gatewayIdentity } from '../enrollment/gateway-identity.ts';
+import { publishShippedAgents } from '../nodes/shipped-agents.ts';
+import { agentArchives } from './downloads/agent-archives.ts';
 import { missingDownloads } from './downloads/download-server.ts';
 import type { GatewayTls } from './server-certificates.ts';
 
@@ -44,6 +46,11 @@ export class AdvertisedIdentity {
     const text = JSON.stringify(identity);
     if (text === this.#published) return;
     await publishEndpoint(db, identity);
+    const archives = await agentArchives(this.#options.agentDir);
+    await publishShippedAgents(
+      db,
+      archives.map(({ agent }) => agent),
+    );
     this.#published = text;
   }
 }

@@ -5,6 +5,7 @@ import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { driftOf } from '@hoodcloud/domain/health/version-drift';
 import { displayState } from '@hoodcloud/domain/node/node-health';
 import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
+import { agentRelease, isAgentOutdated } from '@hoodcloud/domain/release/agent-binary';
 import { APPLICATION_HEALTHS } from '@hoodcloud/domain/state/node-state';
 import { type Selectable, sql } from 'kysely';
 import { containsText } from '../db/contains-text.ts';
@@ -15,6 +16,7 @@ import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 import { isOnline, OFFLINE_AFTER_MS } from './liveness.ts';
 import { holdViews } from './node-holds.ts';
 import { lagsOf } from './node-metrics.ts';
+import { loadShippedAgents, type ShippedAgents } from './shipped-agents.ts';
 import { signingView } from './signing-view.ts';
 
 /** One page of nodes in the order of their names. */
@@ -37,16 +39,17 @@ export async function listNodes(db: Db, filter: NodeListQuery): Promise<Page<Nod
   if (filter.online) select = select.where(onlineAt(now), '=', filter.online === 'true');
   const rows = await select.execute();
   const ids = rows.map(({ id }) => id);
-  const [components, holds, lags] = await Promise.all([
+  const [components, holds, lags, shipped] = await Promise.all([
     componentsOf(db, ids),
     holdViews(db, ids, now),
     lagsOf(db, ids, now),
+    loadShippedAgents(db),
   ]);
   return toPage(
     rows,
     filter.limit,
     (row) => ({
-      ...nodeView(row, components.get(row.id) ?? [], now),
+      ...nodeView(row, components.get(row.id) ?? [], shipped, now),
       holds: holds.get(row.id) ?? [],
       lag_blocks: lags.get(row.id) ?? null,
     }),
@@ -68,7 +71,7 @@ export async function findNode(db: Db, id: string): Promise<NodeView | null> {
   const row = await db.selectFrom('nodes').selectAll().where('id', '=', id).executeTakeFirst();
   if (!row) return null;
   const now = new Date();
-  const view = nodeView(row, (await componentsOf(db, [id])).get(id) ?? [], now);
+  const view = nodeView(row, (await componentsOf(db, [id])).get(id) ?? [], await loadShippedAgents(db), now);
   const lag_blocks = (await lagsOf(db, [id], now)).get(id) ?? null;
   return { ...view, lag_blocks, holds: (await holdViews(db, [id], now)).get(id) ?? [] };
 }
@@ -106,8 +109,10 @@ async function componentsOf(db: Db, nodeIds: readonly string[]): Promise<Map<str
 function nodeView(
   row: Selectable<NodesTable>,
   components: readonly ComponentRow[],
+  shipped: ShippedAgents,
   now: Date,
 ): Omit<NodeView, 'holds'> {
+  const agent_version = agentRelease(row.agent_version, row.agent_capabilities);
   return {
     id: row.id,
     name: row.name,
@@ -130,6 +135,8 @@ function nodeView(
     observe_only: row.observe_only,
     removed_at: timestampOrNull(row.removed_at),
     platform: row.platform,
+    agent_version,
+    agent_outdated: isAgentOutdated(agent_version, row.agent_checksum, shipped.get(row.platform)),
     components: components.map((component) => componentView(component, row.state === 'maintenance', now)),
     created_at: timestamp(row.created_at),
   };

@@ -2,9 +2,11 @@ import type { ApprovalView } from '@hoodcloud/contracts/http/approvals';
 import { CALENDAR_INCIDENTS } from '@hoodcloud/contracts/http/incidents';
 import type { AttentionView, ChainSummary, Overview } from '@hoodcloud/contracts/http/overview';
 import { messagesOf } from '@hoodcloud/contracts/http/view-text';
+import { isAgentOutdated } from '@hoodcloud/domain/release/agent-binary';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { timestamp } from '../http/timestamps.ts';
+import { loadShippedAgents } from '../nodes/shipped-agents.ts';
 
 const MOST_ITEMS = 50;
 /** Incidents and new nodes can come by the thousand, and must not crowd out the other kinds. */
@@ -127,4 +129,33 @@ export async function pendingNodes(db: Db): Promise<Found> {
     }),
   );
   return { items, total: rows[0]?.total ?? 0 };
+}
+
+/** One item for the whole fleet, because one command upgrades them all. */
+export async function outdatedAgents(db: Db): Promise<Found> {
+  const shipped = await loadShippedAgents(db);
+  const builds = await db
+    .selectFrom('nodes')
+    .select(['platform', 'agent_version', 'agent_checksum'])
+    .select([sql<number>`count(*)::int`.as('nodes'), sql<string>`min(id::text)`.as('id')])
+    .where('removed_at', 'is', null)
+    .groupBy(['platform', 'agent_version', 'agent_checksum'])
+    .execute();
+  const outdated = builds.filter((one) =>
+    isAgentOutdated(one.agent_version, one.agent_checksum, shipped.get(one.platform)),
+  );
+  const nodes = outdated.reduce((sum, one) => sum + one.nodes, 0);
+  const items = outdated.slice(0, 1).map(
+    ({ id, platform }): AttentionView => ({
+      kind: 'agent_outdated',
+      severity: 'info',
+      subject_type: 'node',
+      subject_id: id,
+      chain_profile_id: null,
+      title: nodes === 1 ? '1 node' : `${nodes.toLocaleString('en')} nodes`,
+      message: `The server has agent ${shipped.get(platform)?.version}. To install it: hoodctl agent upgrade`,
+      since: null,
+    }),
+  );
+  return { items };
 }

@@ -9,7 +9,7 @@ import type { ChainFiles } from '../manifests/chain-files.ts';
 import { signingCounts, tallySigning } from '../nodes/validator-list.ts';
 import { withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
-import { haltedChains, mostUrgent, openIncidents, pendingNodes, waitingRollouts } from './attention.ts';
+import { haltedChains, mostUrgent, openIncidents, outdatedAgents, pendingNodes, waitingRollouts } from './attention.ts';
 import { chainSummaries, totalHealth } from './chain-summaries.ts';
 import { runningRollouts } from './running-rollouts.ts';
 
@@ -38,17 +38,18 @@ export function overviewRoutes(db: Database, files: ChainFiles): (api: FastifyIn
 }
 
 async function overview(db: Database, files: ChainFiles, caller: Identity): Promise<Overview> {
-  const [chains, upcoming, running, approvals, incidents, pending, tallies] = await Promise.all([
+  const [chains, upcoming, running, approvals, incidents, pending, agents, tallies] = await Promise.all([
     chainSummaries(db, files),
     readUpcoming(db),
     runningRollouts(db),
     listApprovals(db, caller),
     openIncidents(db),
     pendingNodes(db),
+    outdatedAgents(db),
     tallySigning(db, {}, new Date()),
   ]);
   return {
-    ...mostUrgent([haltedChains(chains), waitingRollouts(approvals), incidents, pending]),
+    ...mostUrgent([haltedChains(chains), waitingRollouts(approvals), incidents, pending, agents]),
     upcoming: await Promise.all(upcoming.slice(0, MOST_UPCOMING).map((item) => withLiveReadiness(db, files, item))),
     upcoming_total: upcoming.length,
     running,

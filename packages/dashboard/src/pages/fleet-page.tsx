@@ -1,5 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { lagText } from '@hoodcloud/contracts/http/component-text';
+import { agentVersionText, lagText } from '@hoodcloud/contracts/http/component-text';
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { FleetSummary, NodeView } from '@hoodcloud/contracts/http/nodes';
@@ -47,6 +47,7 @@ const COLUMNS: readonly Column<NodeView>[] = [
   { name: 'Versions', width: '1.4fr', wide: true, cell: versionsText },
   { name: 'Height', width: '0.9fr', cell: ({ height }) => height?.toLocaleString('en') ?? '–' },
   { name: 'Lag', width: '1fr', cell: (node) => lagText(node) ?? '–' },
+  { name: 'Agent', width: '1.1fr', cell: (node) => agentVersionText(node) ?? '–' },
   {
     name: 'Last seen',
     width: '1fr',

@@ -1,4 +1,4 @@
-import { nodeHealthText, stateText } from '@hoodcloud/contracts/http/component-text';
+import { agentVersionText, nodeHealthText, stateText } from '@hoodcloud/contracts/http/component-text';
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
@@ -109,6 +109,7 @@ function About({ node }: { readonly node: NodeView }) {
         ['Last seen', node.last_heartbeat_at && <Ago key="heard" at={node.last_heartbeat_at} />],
         ['Quarantined', node.quarantined_at && 'two hosts claim to be this node'],
         ['Clock skew', node.clock_skew_ms !== null && `${node.clock_skew_ms} ms`],
+        ['Agent version', agentVersionText(node)],
         ['Platform', node.platform],
         ['Holds', node.holds.length > 0 && localTimes(node.holds.map(holdText).join('; '))],
         ['Labels', labels.join(', ')],

@@ -24,8 +24,8 @@ export interface AdoptedManifestsTable {
 export interface AgentCommandsTable {
   id: Generated<string>;
   node_id: string;
-  rollout_id: string;
-  rollout_node_id: string;
+  rollout_id: string | null;
+  rollout_node_id: string | null;
   attempt_id: string;
   operation: 'UPGRADE' | 'COMPENSATE' | 'CONFIRM' | 'STAGE' | 'UNSTAGE';
   payload: Buffer;
@@ -73,6 +73,17 @@ export interface AgentSessionsTable {
   connected_at: Generated<Date>;
   ended_at: Date | null;
   end_reason: string | null;
+}
+
+export interface AgentUpgradesTable {
+  node_id: string;
+  attempt_id: Generated<string>;
+  target: unknown;
+  status: Generated<'waiting' | 'upgrading' | 'verifying' | 'rolling_back' | 'upgraded' | 'skipped' | 'manual' | 'failed'>;
+  message: Generated<string>;
+  baseline: Generated<unknown>;
+  command_id: string | null;
+  status_since: Generated<Date>;
 }
 
 export interface ApiKeysTable {
@@ -381,6 +392,8 @@ export interface NodesTable {
   reference_grew_at: Date | null;
   signing: unknown;
   signed_at: Date | null;
+  agent_version: string | null;
+  agent_checksum: string | null;
 }
 
 export interface NotificationChannelsTable {
@@ -657,6 +670,13 @@ export interface SeenArtifactsTable {
   first_seen_at: Generated<Date>;
 }
 
+export interface ShippedAgentsTable {
+  platform: string;
+  version: string;
+  archive_checksum: string;
+  binary_checksum: string;
+}
+
 export interface StoredChainFilesTable {
   path: string;
   chain_profile_id: string;
@@ -742,6 +762,7 @@ export interface Tables {
   agent_commands: AgentCommandsTable;
   agent_credentials: AgentCredentialsTable;
   agent_sessions: AgentSessionsTable;
+  agent_upgrades: AgentUpgradesTable;
   api_keys: ApiKeysTable;
   calendar_feed_times: CalendarFeedTimesTable;
   chain_heights: ChainHeightsTable;
@@ -781,6 +802,7 @@ export interface Tables {
   rule_overrides: RuleOverridesTable;
   scope_grants: ScopeGrantsTable;
   seen_artifacts: SeenArtifactsTable;
+  shipped_agents: ShippedAgentsTable;
   stored_chain_files: StoredChainFilesTable;
   stored_file_chunks: StoredFileChunksTable;
   stored_files: StoredFilesTable;

@@ -10,6 +10,7 @@ import type { Db } from '../../db/database.ts';
 import { lockToken, requireActive, TokenRefusedError } from '../../enrollment/enrollment-tokens.ts';
 import type { Logger } from '../../feature/feature.ts';
 import { bearerSecret } from '../../nodes/agent-secret.ts';
+import { ARCHITECTURES, archiveOf } from './agent-archives.ts';
 
 /** As PEM text. */
 interface KeyPair {
@@ -17,7 +18,6 @@ interface KeyPair {
   readonly certificate: string;
 }
 
-const ARCHITECTURES = ['x64', 'arm64'] as const;
 const IDLE_MS = 120_000;
 
 export interface DownloadSources {
@@ -95,10 +95,6 @@ export class DownloadServer {
     }
     return [...lines, await readFile(join(folder, 'join.sh'), 'utf8')].join('\n');
   }
-}
-
-function archiveOf(arch: string): string {
-  return `hoodcloud-agent-linux-${arch}.tar.gz`;
 }
 
 function send(response: ServerResponse, status: number, text: string): void {

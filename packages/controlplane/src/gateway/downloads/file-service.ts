@@ -1,3 +1,5 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { create } from '@bufbuild/protobuf';
 import { type ServerWritableStream, status } from '@grpc/grpc-js';
 import {
@@ -9,6 +11,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { urlsOf } from '@hoodcloud/contracts/wire/artifact-urls';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
+import { shippedAgentUrl } from '@hoodcloud/domain/release/agent-binary';
 import { isUploadUrl, MAX_STORED_BYTES } from '@hoodcloud/domain/release/stored-file';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
@@ -20,6 +23,7 @@ import { type OriginAccess, SharedDownloads } from '../../stored-files/shared-do
 import { lookUpUpload } from '../../stored-files/upload-problems.ts';
 import type { AuthenticateAgent } from '../sessions/authenticate-agent.ts';
 import { BadMessageError, GatewayError } from '../sessions/gateway-error.ts';
+import { agentArchives } from './agent-archives.ts';
 
 /** Each transfer holds about two chunks, so this bounds the memory. Further ones wait. */
 const MOST_TRANSFERS = 128;
@@ -37,6 +41,8 @@ export interface FileServiceOptions extends Services {
   readonly openPayload: (stored: Buffer) => Uint8Array;
   /** Null: only uploads are served, and hosts download other releases themselves. */
   readonly origins: OriginAccess | null;
+  /** The directory with the agents that come with the server. */
+  readonly agentDir?: string | undefined;
 }
 
 /**
@@ -66,7 +72,9 @@ export class FileService {
         bearerSecret(call.metadata.get('authorization')[0]?.toString()) ?? '',
       );
       const file = await this.#queryInTurn(() => this.#find(nodeId, call.request));
-      await this.#transferInTurn(() => this.#send(call, file, ended));
+      await this.#transferInTurn(() =>
+        'path' in file ? sendFromDisk(call, file.path, ended) : this.#send(call, file, ended),
+      );
       call.end();
     } catch (error) {
       if (!call.cancelled) call.emit('error', this.#refusal(error, ended.signal));
@@ -82,7 +90,7 @@ export class FileService {
     await this.#shared?.stop();
   }
 
-  async #find(nodeId: string, { url, checksum, offset }: DownloadRequest): Promise<StoredFile> {
+  async #find(nodeId: string, { url, checksum, offset }: DownloadRequest): Promise<StoredFile | { path: string }> {
     if (offset > MAX_STORED_BYTES) throw new BadMessageError('the offset is beyond the largest file');
     const isUpload = isUploadUrl(url);
     if (!isUpload && this.#shared === null) throw new GatewayError(status.NOT_FOUND, 'shared downloads are off');
@@ -94,6 +102,9 @@ export class FileService {
       throw new GatewayError(status.PERMISSION_DENIED, 'no current command of this node names the file');
     }
     if (isUpload) {
+      const archives = this.#options.agentDir ? await agentArchives(this.#options.agentDir) : [];
+      const archive = archives.find(({ agent }) => shippedAgentUrl(agent.archive_checksum) === url);
+      if (archive) return archive;
       const found = await lookUpUpload(this.#options.db, url);
       if ('file' in found) return found.file;
       throw new GatewayError(status.NOT_FOUND, found.message);
@@ -152,6 +163,13 @@ export class FileService {
     if (ended.aborted) return new GatewayError(status.UNAVAILABLE, 'the gateway ended the transfer');
     this.#options.log.error({ err: error }, 'a stored file could not be served');
     return new GatewayError(status.UNAVAILABLE, 'internal error in the control plane');
+  }
+}
+
+async function sendFromDisk(call: DownloadCall, path: string, ended: AbortController): Promise<void> {
+  const { size } = await stat(path, { bigint: true });
+  for await (const data of createReadStream(path, { start: Number(call.request.offset), highWaterMark: 256 * 1024 })) {
+    await write(call, create(DownloadResponseSchema, { data, size }), ended);
   }
 }
 

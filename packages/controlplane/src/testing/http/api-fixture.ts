@@ -6,6 +6,7 @@ import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import type { FastifyInstance, InjectOptions } from 'fastify';
 import { Registry } from 'prom-client';
+import { agentRoutes } from '../../agent-upgrades/agent-routes.ts';
 import { createApiServer } from '../../api/api-server.ts';
 import type { SignInSource } from '../../api/dashboard-pages.ts';
 import { eventRoutes } from '../../api/routes/event-routes.ts';
@@ -186,6 +187,7 @@ function featuresOf(
     { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
     { name: 'upcoming-outputs', routes: feedRoutes(db) },
     { name: 'uploads', routes: uploadRoutes(db, chains) },
+    { name: 'agent-upgrades', routes: agentRoutes(db) },
     { name: 'approvals', routes: approvalRoutes(db) },
     { name: 'overview', routes: overviewRoutes(db, chains) },
     chainsFeature({ db, chains, snapshots }, 0, manualRollouts),

@@ -596,6 +596,14 @@ export declare type Hello = Message<"hoodcloud.agent.v1.Hello"> & {
    * @generated from field: bool observe_only = 10;
    */
   observeOnly: boolean;
+
+  /**
+   * `sha256:<hex>` of the agent's own binary. An agent that sends it can be upgraded to the one that the server ships,
+   * through any of its nodes. Empty before 0.3.0, and from an agent that runs as a script.
+   *
+   * @generated from field: string agent_checksum = 100;
+   */
+  agentChecksum: string;
 };
 
 /**

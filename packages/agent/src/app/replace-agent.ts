@@ -1,0 +1,75 @@
+import { rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
+import type { AgentConfig } from '../config/agent-config.ts';
+import { nodesOf } from '../config/host-nodes.ts';
+import { AGENT_VERSION } from '../connection/agent-version.ts';
+import { AgentError } from '../errors/agent-error.ts';
+import { syncFolder } from '../host/atomic-file.ts';
+import { copyDurably } from '../runtime/backup/file-backup.ts';
+import { AGENT_PATH, agentComponent } from '../self-upgrade/own-component.ts';
+import { hadSession } from '../self-upgrade/session-mark.ts';
+import { openOperations } from '../upgrade/record/attempt-record.ts';
+import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { systemdAgentService } from './enroll/agent-service.ts';
+
+const CONNECT_MS = 90_000;
+const POLL_MS = 500;
+const PREVIOUS = `${AGENT_PATH}.previous`;
+const NEXT = `${AGENT_PATH}.new`;
+const EXECUTABLE = { mode: 0o755, uid: 0, gid: 0 };
+
+/**
+ * Puts the running program in the place of an installed agent that takes no upgrade from the control plane. Unless it
+ * connects, the previous agent is put back.
+ * @returns what to tell the operator
+ * @throws AgentError `upgrade_open`, `self_upgrade_unavailable`
+ */
+export async function replaceAgent(host: AgentConfig): Promise<string> {
+  try {
+    await copyDurably(AGENT_PATH, PREVIOUS, EXECUTABLE);
+    await copyDurably('/proc/self/exe', NEXT, EXECUTABLE);
+    await requireNoOpenAttempt(host);
+  } catch (error) {
+    for (const path of [PREVIOUS, NEXT]) await rm(path, { force: true });
+    throw error;
+  }
+  try {
+    await switchTo(NEXT);
+    await untilConnected(host);
+  } catch (error) {
+    await switchTo(PREVIOUS);
+    throw error;
+  }
+  await rm(PREVIOUS);
+  return `The agent is now ${AGENT_VERSION} and has connected. No node was restarted.`;
+}
+
+async function requireNoOpenAttempt(host: AgentConfig): Promise<void> {
+  for (const { state_dir } of nodesOf(host)) {
+    const records = await AttemptStore.look(state_dir, () => undefined).list();
+    const open = records.find((record) => openOperations(record).length > 0);
+    if (open) throw new AgentError('upgrade_open', `${open.binaryName} is being upgraded: try again after that`);
+  }
+}
+
+async function switchTo(program: string): Promise<void> {
+  await rename(program, AGENT_PATH);
+  await syncFolder(dirname(AGENT_PATH));
+  await systemdAgentService(undefined).restart();
+}
+
+async function untilConnected(host: AgentConfig): Promise<void> {
+  const service = adapterFor(host, agentComponent(host), sharedByAdapters());
+  for (const deadline = performance.now() + CONNECT_MS; performance.now() < deadline; await sleep(POLL_MS)) {
+    const { mainPid, mainPidStartedAt } = await service.status();
+    for (const { state_dir } of nodesOf(host)) {
+      if (mainPid !== null && (await hadSession(state_dir, mainPid, mainPidStartedAt ?? 0))) return;
+    }
+  }
+  throw new AgentError(
+    'self_upgrade_unavailable',
+    `the new agent did not connect to ${host.control_plane.address}, so the previous one was put back: see \`journalctl -u hoodcloud-agent\``,
+  );
+}
