@@ -43,6 +43,28 @@ it("verifies an archive from the project's own host with the checksums of its Gi
   expect((await rig.manifests(chain))[0]?.upgrade?.artifacts).toMatchObject({ 'linux/amd64': { url: served } });
 });
 
+it("verifies Monero's archive by the signed list on another host, which has only the newest release", async () => {
+  const chain = await rig.chain({ binary: { releases: PRESETS.monero.releases } });
+  const publish = async (version: string) => {
+    const name = `monero-linux-x64-${version}.tar.bz2`;
+    const archive = await packFiles({ [`monero-x86_64-linux-gnu-${version}/monerod`]: elf(version) }, 'tar.bz2');
+    const list = gpg.sign(`## CLI\n${sha256(archive)}  ${name}\n`, [project], ['--clearsign']);
+    rig.github.release('monero-project/monero', { tag: version });
+    mirror(`https://downloads.getmonero.org/cli/${name}`, archive);
+    mirror('https://www.getmonero.org/downloads/hashes.txt', list);
+    return sha256(archive);
+  };
+  const older = await publish('v0.18.5.0');
+  await publish('v0.18.5.1');
+  const key = join(folder, 'monero.asc');
+  writeFileSync(key, gpg.publicKey(project));
+  const upgrade = (...words: string[]) => rig.hoodctl(['upgrade', chain, ...words]);
+
+  expect((await upgrade('v0.18.5.1', '--key', key)).err).toContain('The signature is valid');
+  expect(await upgrade('v0.18.5.0', '--key', key, '--checksum', older)).toMatchObject(refusal('v0.18.5.0.tar.bz2'));
+  expect(await upgrade('v0.18.5.0', '--checksum', older, '--skip-signature')).toMatchObject({ code: 4 });
+});
+
 it('checks a signature with a key that is not pinned, and asks whether that key is right', async () => {
   const { releases } = PRESETS.avalanchego;
   const chain = await rig.chain({ binary: { releases } });

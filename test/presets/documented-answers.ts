@@ -126,6 +126,29 @@ last_executed_checkpoint ${HEIGHT}
 `,
 });
 
+export const monero = ({ syncing, peers }: NodeState, more: object = {}): Answers => ({
+  '/get_info': {
+    busy_syncing: syncing,
+    height: HEIGHT,
+    incoming_connections_count: 0,
+    nettype: 'mainnet',
+    offline: false,
+    outgoing_connections_count: peers,
+    restricted: false,
+    status: 'OK',
+    synchronized: !syncing,
+    untrusted: false,
+    ...more,
+  },
+});
+
+const cardano = ({ syncing, peers }: NodeState): Answers => ({
+  '/metrics': `cardano_node_metrics_blockNum_int ${HEIGHT}
+cardano_node_metrics_peerSelection_Hot_int ${peers}
+${syncing ? '' : 'cardano_node_metrics_blockfetchclient_blockdelay_real 0.41'}
+`,
+});
+
 /** Answers written in the shape that each client documents. Null: the preset reads nothing. */
 export const DOCUMENTED: Record<PresetName, ((state: NodeState) => Answers) | null> = {
   'cosmos-sdk': comet,
@@ -157,4 +180,6 @@ export const DOCUMENTED: Record<PresetName, ((state: NodeState) => Answers) | nu
   avalanchego: avalanche,
   near,
   sui,
+  monero,
+  'cardano-node': cardano,
 };

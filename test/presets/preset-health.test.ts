@@ -11,6 +11,7 @@ import {
   DOCUMENTED,
   execution,
   HEIGHT,
+  monero,
   Raw,
   rpcError,
 } from './documented-answers.ts';
@@ -148,6 +149,24 @@ it('discovery can find every preset, with the endpoints that it requires', () =>
 
 it('presets are plain data', () => {
   expect(JSON.parse(JSON.stringify(PRESETS))).toStrictEqual(PRESETS);
+});
+
+it.each([
+  ['hides its peers on a restricted port', { restricted: true, outgoing_connections_count: 0 }, OK],
+  ['is offline behind a restricted port', { restricted: true, offline: true }, { application_health: 'degraded' }],
+  ['has fallen behind after its first sync', { busy_syncing: true }, { sync_status: 'syncing' }],
+  ['answers for its bootstrap daemon', { untrusted: true }, { sync_status: 'syncing' }],
+])('a Monero node is judged rightly when it %s', async (_, fields, state) => {
+  expect(await read('monero', monero(WELL, fields))).toMatchObject(state);
+});
+
+it.each([
+  ['9.1e-2', 'synced'],
+  ['900.5', 'syncing'],
+])('a Cardano node with legacy tracing, whose last block came after %s s, is %s', async (delay, sync_status) => {
+  const series = [`blockNum_int ${HEIGHT}`, 'peerSelection_hot 20', `blockfetchclient_blockdelay_s ${delay}`];
+  const page = series.map((line) => `cardano_node_metrics_${line}\n`).join('');
+  expect(await read('cardano-node', { '/metrics': page })).toMatchObject({ ...OK, sync_status });
 });
 
 it('a preset claims exactly the real clients that the long test runs', () => {

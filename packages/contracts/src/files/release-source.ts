@@ -52,7 +52,9 @@ export const releaseSourceSchema = z.strictObject({
     .max(16)
     .optional()
     .describe('Further files that are replaced together with the binary.'),
-  checksums: template.optional().describe('The file name of the SHA-256 list, such as `SHA256SUMS`.'),
+  checksums: template
+    .optional()
+    .describe('The file name of the SHA-256 list, such as `SHA256SUMS`. With `base_url`, it may be an https URL.'),
   signature: signatureSourceSchema.optional().describe('The signature that the project publishes.'),
   image: template.optional().describe('The container image with its tag, such as `sigp/lighthouse:v{version}`.'),
 });

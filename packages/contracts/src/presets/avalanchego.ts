@@ -21,9 +21,9 @@ export const avalanchego: Preset = {
       },
       { get: '/ext/health/readiness', accept_statuses: [503], values: { avalanche_bootstrapped: 'healthy' } },
     ],
-    // Its own checks fail until it has bootstrapped, which is syncing and not a fault.
+    // Its own checks include its minimum of peers. They fail until it has bootstrapped, which is not a fault.
     healthy_expression:
-      'metrics.avalanche_peers >= 1 && (metrics.avalanche_healthy == 1 || metrics.avalanche_bootstrapped == 0)',
+      'metrics.avalanche_healthy == 1 || (metrics.avalanche_bootstrapped == 0 && metrics.avalanche_peers >= 1)',
     synced_expression: 'metrics.avalanche_bootstrapped == 1',
     height_metric: 'avalanche_c_height',
   },

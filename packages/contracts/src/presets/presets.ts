@@ -1,6 +1,7 @@
 import { agave } from './agave.ts';
 import { avalanchego } from './avalanchego.ts';
 import { bitcoinCore, litecoinCore } from './bitcoin.ts';
+import { cardanoNode } from './cardano-node.ts';
 import { celestiaNode } from './celestia-node.ts';
 import { celestiaApp, cometbft, cosmosSdk, gaia, osmosis } from './cosmos.ts';
 import {
@@ -16,6 +17,7 @@ import {
   tekuValidator,
 } from './ethereum-consensus.ts';
 import { besu, erigon, geth, nethermind, reth } from './ethereum-execution.ts';
+import { monero } from './monero.ts';
 import { near } from './near.ts';
 import { opNode } from './op-node.ts';
 import { polkadot } from './polkadot.ts';
@@ -53,6 +55,8 @@ export const PRESETS = {
   avalanchego,
   near,
   sui,
+  monero,
+  'cardano-node': cardanoNode,
 } as const satisfies Record<string, Preset>;
 
 export type PresetName = keyof typeof PRESETS;

@@ -77,12 +77,12 @@ export async function locateRelease(
   if (!/^https?:\/\//i.test(directory) || !URL.canParse(directory)) {
     throw new ReleaseError('not_found', `"${directory}" is not an http or https URL.`);
   }
-  return { ...directoryOf(`${directory}/`, values), published: attached?.published ?? null, attached };
+  return { ...directoryOf(`${directory}/`, values, mirror), published: attached?.published ?? null, attached };
 }
 
 /** Where to look for what is published about a URL: in its GitHub release, or else beside it. @throws ReleaseError */
 export async function locateUrl(
-  { github }: ReleaseAccess,
+  { github, mirror }: ReleaseAccess,
   question: ReleaseQuestion,
   { url, name, isOwn }: { readonly url: string; readonly name: string; readonly isOwn: boolean },
 ): Promise<ReleaseLocation> {
@@ -96,7 +96,7 @@ export async function locateUrl(
       if (!(error instanceof ReleaseError)) throw error;
     });
     const attached = project?.attached;
-    return { ...directoryOf(url, project?.values ?? values), published: attached?.published ?? null, attached };
+    return { ...directoryOf(url, project?.values ?? values, mirror), published: attached?.published ?? null, attached };
   }
   const { repository, tag } = release;
   const location = await locateRelease({ github }, { source: { github: repository, tag }, version, allowPrerelease });
@@ -112,9 +112,12 @@ export function isProjectUrl({ github, mirror }: ReleaseAccess, source: ReleaseS
   return start !== undefined && [start, mirrored(start, mirror)].some((one) => url.startsWith(one));
 }
 
-/** The directory that a URL is in. */
-export function directoryOf(url: string, values: TemplateValues): ReleaseLocation {
-  const urlOf = (name: string): string => new URL(name.split('/').map(encodeURIComponent).join('/'), url).href;
+/** The directory that a URL is in. A name may be a whole URL, for a project that keeps its checksums on another host. */
+export function directoryOf(url: string, values: TemplateValues, mirror?: string): ReleaseLocation {
+  const urlOf = (name: string): string =>
+    name.startsWith('https://')
+      ? mirrored(name, mirror)
+      : new URL(name.split('/').map(encodeURIComponent).join('/'), url).href;
   return { title: url.replace(/\/[^/]*$/, ''), names: null, values, published: null, urlOf, digestOf: () => null };
 }
 

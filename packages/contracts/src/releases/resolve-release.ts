@@ -123,7 +123,8 @@ type PlacedFile = Pick<FoundFile, 'name' | 'url' | 'location' | 'isOwn'>;
 async function lookUp(run: Run, file: PlacedFile, wanted: WantedFile): Promise<FoundFile> {
   const { source, depth, finder } = run;
   if (depth === 'download' && wanted.signature) await finder.require(wanted.signature.url);
-  const names = file.isOwn ? source : { checksums: source.checksums };
+  // The list of a file from elsewhere is looked for beside it, and never on the project's host.
+  const names = file.isOwn ? source : { checksums: source.checksums?.replace(/^https:.*\//, '') };
   const find = (givenLists?: string[]) => finder.find(file.location, file.name, names, givenLists);
   const fromNames = () =>
     file.location.names === null ? undefined : find(wanted.stated?.map((one) => one.source) ?? []);

@@ -52,7 +52,7 @@ export class ClientSettings {
 
   /** The value that was set; null if it is set to something unknown, undefined if it is not set. */
   explicit(setting: Setting): string | null | undefined {
-    const { options = [], switches = {}, env = [], keys = [] } = setting;
+    const { options = [], switches = {}, env = [], keys = [], pattern } = setting;
     const { args, env: variables } = this.invocation;
     const layers: ((name: string, isSwitch: boolean) => string | undefined)[] = [
       (name, isSwitch) => {
@@ -77,7 +77,9 @@ export class ClientSettings {
       ...env.map((name) => variables[name]),
       ...fromFile,
       ...keys.map((key) => this.#keys.get(key.toLowerCase())),
-    ].find((one) => one !== undefined && one !== '');
+    ]
+      .map((one) => (pattern === undefined ? one : one?.slice(0, 4_096).match(pattern)?.[1]))
+      .find((one) => one !== undefined && one !== '');
     return value?.includes(UNKNOWN) ? null : value;
   }
 

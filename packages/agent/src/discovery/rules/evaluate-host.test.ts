@@ -255,6 +255,8 @@ it.each([
   ['Bitcoin Core daemon version v30.0.0rc2', 'v30.0.0rc2'],
   ['v2', 'v2'],
   ['latest', null],
+  ["Monero 'Fluorine Fermi' (v0.18.4.3-release)", 'v0.18.4.3'],
+  ['0.18.0.0-unknown', 'v0.18.0.0'],
 ])('the version in %j is %s', (text, version) => {
   expect(versionIn(text)).toBe(version);
 });

@@ -7,6 +7,43 @@ const found = async (recording: Recording) => summaryOf(await evaluateHost(recor
 const listening = (...listens: (number | string)[]) => ({ runs: [{ listens }] });
 const BIN = '/usr/local/bin';
 
+it.each([
+  ['--config-file /etc/monerod.conf', 'monero-stagenet', '/srv/xmr :38081'],
+  ['--detach', 'monero-mainnet', '/home/hoodcloud/.bitmonero :18089'],
+])('a stopped monerod %s is found from its config file', async (words, chain, rest) => {
+  const files = {
+    ...installed('monerod'),
+    '/etc/monerod.conf': 'data-dir=/srv/xmr   # on the SSD\nstagenet=1\n',
+    '/srv/xmr/stagenet/lmdb/data.mdb': '',
+    '/home/hoodcloud/.bitmonero/bitmonero.conf': 'rpc-bind-port=18089\n',
+  };
+  expect(await found({ files, services: [unit('xmr', `${BIN}/monerod ${words}`)] })).toEqual([
+    `${chain} full`,
+    `- monerod (monero) xmr.service ${BIN}/monerod ${rest}`,
+  ]);
+});
+
+it.each([
+  [
+    'full',
+    '',
+    { TraceOptions: { '': { backends: ['EKGBackend', 'PrometheusSimple suffix 127.0.0.1 12799', 'Forwarder'] } } },
+  ],
+  ['validator', ' --shelley-operational-certificate node.cert', { hasPrometheus: ['127.0.0.1', 12_799] }],
+])('a Cardano %s node has its network and metrics port from its config file', async (type, words, tracing) => {
+  const ShelleyGenesisHash = '1a3be38bcbb7911969283716ad7aa550250226b76a61fc51cc9a9a35d9276d81';
+  const files = {
+    ...installed('cardano-node'),
+    '/srv/ada/config.json': JSON.stringify({ ShelleyGenesisHash, ...tracing }),
+    '/srv/ada/db/protocolMagicId': '764824073',
+  };
+  const line = `${BIN}/cardano-node +RTS -N -A16m -RTS run --config /srv/ada/config.json --database-path /srv/ada/db${words}`;
+  expect(await found({ files, services: [unit('ada', line, listening(3001, 12_799))] })).toEqual([
+    `cardano-mainnet ${type}`,
+    `- cardano-node (cardano-node) ada.service ${BIN}/cardano-node /srv/ada/db :12799/metrics`,
+  ]);
+});
+
 describe('a Cosmos SDK chain', () => {
   const home = '/home/hoodcloud/.juno';
   const current = `${home}/cosmovisor/current/bin/junod`;

@@ -11,7 +11,8 @@ const PATTERNS = [
   new RegExp(String.raw`(?<![\d.])(\d+\.\d+)${SUFFIX}`),
 ];
 /** From a commit, a date or a platform on, a suffix describes the build and no longer the release. */
-const BUILD = /(-(stable|[0-9a-f]{6,}|\d{4}-\d\d-\d\d|linux|amd64|arm64|x86_64|aarch64)\b.*|\.jar|[.-]+)$/i;
+const BUILD =
+  /(-(stable|release|unknown|[0-9a-f]{6,}|\d{4}-\d\d-\d\d|linux|amd64|arm64|x86_64|aarch64)\b.*|\.jar|[.-]+)$/i;
 
 /** The version in a client's banner, with a leading `v` and any suffix that marks another release, such as `-rc1`. */
 export function versionIn(text: string | null): string | null {

@@ -1,6 +1,10 @@
+import { cardanoRecognition } from '../cardano-node.ts';
+import { moneroRecognition } from '../monero.ts';
 import type { Recognition } from './recognition.ts';
 
 export const OTHER_CLIENTS: readonly Recognition[] = [
+  moneroRecognition,
+  cardanoRecognition,
   {
     preset: 'polkadot',
     role: 'node',

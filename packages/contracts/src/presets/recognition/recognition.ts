@@ -17,6 +17,8 @@ export interface Setting {
   readonly env?: readonly string[];
   /** Keys of the client's `files`, as `FILE:section.key`. */
   readonly keys?: readonly string[];
+  /** For a value inside longer text: a regular expression whose first group is the value. Other text is ignored. */
+  readonly pattern?: string;
   /** `true` if this file exists, or this directory has an entry that matches the pattern. Nothing is opened. */
   readonly exists?: { readonly path: string; readonly entry?: string };
   readonly defaults?: readonly string[];
