@@ -70,6 +70,7 @@ const DEBIAN_PACKAGES = {
 /** The same for the nodes and tools that only the long tests build and run. */
 const FULL_RUN_PACKAGES = {
   litecoind: 'litecoind',
+  monero: 'monerod',
   haproxy: '/usr/sbin/haproxy',
   gcc: 'gcc',
   'g++': 'g++',

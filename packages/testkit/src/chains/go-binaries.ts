@@ -18,6 +18,8 @@ export interface GoProgram {
   readonly buildSeconds: number;
   /** The argument that makes it print its version, if not `version`. */
   readonly versionArgument?: string;
+  /** It links C code, so the build needs a C compiler. */
+  readonly needsCgo?: true;
   /** Set for a program of this repository. Its releases differ only in their link flags. */
   readonly local?: { readonly dir: string; readonly linkFlags: (release: string) => readonly string[] };
 }
@@ -108,7 +110,7 @@ async function cachedName({ name, local }: GoProgram, release: string): Promise<
 }
 
 async function build(
-  { name, module, local }: GoProgram,
+  { name, module, local, needsCgo }: GoProgram,
   release: string,
   cacheDir: string,
   path: string,
@@ -121,7 +123,12 @@ async function build(
   }
   await mkdir(cacheDir, { recursive: true });
   const bin = await mkdtemp(join(cacheDir, '.build-'));
-  const env = { ...process.env, GOBIN: bin, GOFLAGS: '-buildvcs=false', ...(!local && { CGO_ENABLED: '0' }) };
+  const env = {
+    ...process.env,
+    GOBIN: bin,
+    GOFLAGS: '-buildvcs=false',
+    ...(!local && { CGO_ENABLED: needsCgo ? '1' : '0' }),
+  };
   const target = local ? module : `${module}@${release}`;
   const linkFlags = ['-s', '-w', ...(local?.linkFlags(release) ?? [])].join(' ');
   try {

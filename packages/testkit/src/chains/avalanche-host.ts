@@ -1,0 +1,74 @@
+import { readFile } from 'node:fs/promises';
+import type { Host } from '../host-lab/lab-host.ts';
+import { type ChainBinary, ensureBinary, type GoProgram } from './go-binaries.ts';
+
+const AVALANCHEGO: GoProgram = {
+  name: 'AvalancheGo',
+  module: 'github.com/ava-labs/avalanchego/main',
+  buildSeconds: 240,
+  versionArgument: '--version',
+  needsCgo: true,
+};
+
+/** A local network of one node. With a public IP set, it does not look for a router. */
+const CONFIG = {
+  'network-id': 'local',
+  'data-dir': '/var/lib/avalanchego',
+  'chain-config-dir': '/etc/avalanchego/chains',
+  'public-ip': '127.0.0.1',
+  'bootstrap-ips': '',
+  'bootstrap-ids': '',
+  'sybil-protection-enabled': false,
+  'network-health-min-conn-peers': 0,
+};
+
+const C_CHAIN_CONFIG = {
+  'eth-apis': ['internal-blockchain', 'internal-transaction', 'internal-personal'],
+  'keystore-insecure-unlock-allowed': true,
+};
+
+const UNIT_FILE = `[Service]
+User=nobody
+StateDirectory=avalanchego
+ExecStart=/usr/local/bin/avalanchego --config-file=/etc/avalanchego/node.json --fd-limit=4096
+Restart=always
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** The test account that every local network funds. Its key is published in AvalancheGo's source. */
+const ACCOUNT = '0x8db97C7cEcE249c2b98bDC0226Cc4C2A57BF52FC';
+const PUBLISHED_KEY = '56289e99c94b6912bfc12adc093c9b51124f0dc54ac7a766b2bc5ccf558d8027';
+
+/** The C-Chain makes a block only for a transaction. The node forgets the account at each restart. */
+const SENDER = `while sleep 3; do
+  ${call('eth_sendTransaction', { from: ACCOUNT, to: ACCOUNT })} | grep -q result && continue
+  ${call('personal_importRawKey', PUBLISHED_KEY, '')}
+  ${call('personal_unlockAccount', ACCOUNT, '', 0)}
+done`;
+
+function call(method: string, ...params: readonly unknown[]): string {
+  const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
+  return `curl -s -H content-type:application/json http://127.0.0.1:9650/ext/bc/C/rpc -d '${body}'`;
+}
+
+/** Builds it unless it is cached. @throws BuildError when Go is missing or the build fails */
+export function ensureAvalanchego(): Promise<ChainBinary> {
+  return ensureBinary(AVALANCHEGO, 'v1.13.5');
+}
+
+/** Starts AvalancheGo with a config file, as its installer does, and a sender of transactions. */
+export async function runAvalanchego(host: Host): Promise<void> {
+  await host.writeFile('/usr/local/bin/avalanchego', await readFile((await ensureAvalanchego()).path), 0o755);
+  await host.writeFile('/etc/avalanchego/node.json', JSON.stringify(CONFIG));
+  await host.writeFile('/etc/avalanchego/chains/C/config.json', JSON.stringify(C_CHAIN_CONFIG));
+  await host.writeFile('/etc/systemd/system/avalanchego.service', UNIT_FILE);
+  await host.sh('systemctl daemon-reload; systemctl enable -q --now avalanchego');
+  await host.must('systemd-run', '--unit', 'sender', 'sh', '-c', SENDER);
+}
+
+/** The C-Chain's height, by another request than the preset's. */
+export async function avalancheHeight(host: Host): Promise<number> {
+  return Number(JSON.parse(await host.sh(call('eth_blockNumber'))).result);
+}
