@@ -122,7 +122,7 @@ program
   });
 
 program.command('replace-installed', { hidden: true }).action(async () => {
-  const { replaceAgent } = await import('../app/replace-agent.ts');
+  const { replaceAgent } = await import('../app/enroll/replace-agent.ts');
   process.stdout.write(`${await replaceAgent(await loadConfig(DEFAULT_CONFIG))}\n`);
 });
 

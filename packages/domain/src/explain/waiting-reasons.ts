@@ -262,7 +262,7 @@ export const WAITING_REASONS = {
   no_artifact_for_platform: { from: 'targets', next: 'Add an artifact for the platform to the manifest.' },
   agent_outdated: {
     from: 'targets',
-    next: 'Upgrade the agent on its host, then retry the node (hoodctl rollout retry).',
+    next: 'Upgrade the agent (hoodctl agent upgrade), then retry the node (hoodctl rollout retry).',
   },
   node_pinned: { from: 'targets', next: 'Ask whoever pinned it, then release it (hoodctl node release).' },
   node_observe_only: {
