@@ -6,6 +6,7 @@ import { ROOT } from '../bootstrap/paths.mjs';
 import { installedPostgres } from '../bootstrap/postgres-binaries.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 import { step } from '../bootstrap/step.mjs';
+import { writeCliPackage } from './build-cli-package.mjs';
 import { writeControlPlane } from './build-controlplane.mjs';
 import { buildDashboard } from './build-dashboard.mjs';
 import { fingerprint } from './fingerprint.mjs';
@@ -16,7 +17,7 @@ const RECORD = '.built-from';
 const SOURCES = ['packages', 'tools', 'deploy', 'package-lock.json'];
 
 /** Entry points that share the control plane's chunks. */
-const ENTRIES = ['tools/npm-package/hoodcloud.ts', 'tools/temporal/fetch-by-sdk.mjs'];
+const ENTRIES = ['tools/npm-package/hoodcloud.ts'];
 /** Single-file bundles → their names for bundle-program.mjs. */
 const PROGRAMS = { 'hoodctl.mjs': 'cli', 'hoodcloud-agent.mjs': 'agent', 'demo.mjs': 'demo' };
 
@@ -53,6 +54,7 @@ async function assemble(folder) {
   if (complaint !== undefined) return complaint;
   cpSync(join(ROOT, 'dist/dashboard'), join(folder, 'dashboard'), { recursive: true });
   cpSync(join(ROOT, 'tools/demo/stand-in/stand-in-node.mjs'), join(folder, 'stand-in-node.mjs'));
+  await writeCliPackage(join(folder, 'hoodctl.mjs'), join(folder, 'hoodctl.tgz'));
   copyPostgres(join(folder, 'postgres'));
   await writeAgentDownloads(join(folder, 'agents'));
   for (const name of ['hoodcloud', 'hoodctl', 'hoodcloud-agent']) chmodSync(join(folder, `${name}.mjs`), 0o755);

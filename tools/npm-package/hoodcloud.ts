@@ -6,6 +6,7 @@ import { hoodcloudProgram, runProgram } from '@hoodcloud/controlplane/app/comman
 import type { ProvideStores } from '@hoodcloud/controlplane/app/server-commands';
 import { temporalFolder } from '@hoodcloud/controlplane/dev/data-directory';
 import { isOlderThan, lastWriterOf } from '@hoodcloud/controlplane/dev/temporal-data';
+import { downloadTemporal } from '@hoodcloud/controlplane/dev/temporal-download';
 import { needNode } from '../bootstrap/need-node.mjs';
 import { cacheDir, sharedCacheDir } from '../bootstrap/paths.mjs';
 import { ensurePostgresBinaries } from '../bootstrap/postgres-binaries.mjs';
@@ -23,7 +24,10 @@ const provideStores: ProvideStores = async ({ postgres, temporalData }) => {
     if (postgres) process.env.HOODCLOUD_POSTGRES_NATIVE ||= join(POSTGRES, 'native');
     if (temporalData === null) return;
     const writer = lastWriterOf(temporalFolder(temporalData));
-    const temporal = await ensureTemporal({ data: { writer, isTooOld: (program) => isOlderThan(program, writer) } });
+    const temporal = await ensureTemporal({
+      data: { writer, isTooOld: (program) => isOlderThan(program, writer) },
+      download: downloadTemporal,
+    });
     if (temporal.kind === 'program') process.env.HOODCLOUD_TEMPORAL_BIN = temporal.path;
   } catch (error) {
     if (error instanceof SetupError) program.error(`✗ ${error.message}\n  What to do: ${error.advice}`);

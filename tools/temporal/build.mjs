@@ -45,7 +45,7 @@ export async function buildDevServer() {
     if (code !== 0) {
       rmSync(unfinished, { force: true });
       throw new SetupError(
-        `go build of tools/temporal-dev-server failed:\n${tail(output)}`,
+        `go build of tools/temporal-dev-server failed: ${output.trim().split('\n').at(-1)}`,
         'if modules could not be fetched, check GOPROXY and the network and run again (what was fetched is kept); or install the `temporal` CLI, or set TEMPORAL_ADDRESS to a running server.',
       );
     }
@@ -59,8 +59,4 @@ function targetPath() {
   const hash = createHash('sha256').update(`${process.platform}-${process.arch}`);
   for (const name of readdirSync(SOURCE).sort()) hash.update(`\0${name}\0`).update(readFileSync(join(SOURCE, name)));
   return join(cacheDir(), `temporal-${hash.digest('hex').slice(0, 16)}`, 'temporal-dev-server');
-}
-
-function tail(text, lines = 20) {
-  return text.trimEnd().split('\n').slice(-lines).join('\n');
 }

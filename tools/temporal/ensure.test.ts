@@ -8,7 +8,7 @@ import { storedTemporalData } from './stored-data.mjs';
 
 const OLDER_CLI = "echo 'temporal version 1.7.0 (Server 1.31.0, UI 2.49.1)'";
 let home: string;
-/** What the SDK's download gives. */
+/** What the download gives. */
 let downloaded: string | undefined;
 
 function program(name: string, script: string): void {
@@ -39,7 +39,7 @@ async function chosen(files?: Record<string, string | Buffer>): Promise<string> 
   for (const [name, content] of Object.entries(files ?? {})) writeFileSync(join(folder, name), content);
   const source = await ensureTemporal({
     data: await storedTemporalData(join(home, 'data')),
-    download: async () => downloaded,
+    download: async () => downloaded ?? Promise.reject(new Error('no network')),
   });
   return source.kind === 'program' ? basename(source.path) : source.address;
 }

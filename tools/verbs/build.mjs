@@ -1,16 +1,23 @@
+import { join } from 'node:path';
+import { ROOT } from '../bootstrap/paths.mjs';
 import { setUp } from '../bootstrap/set-up.mjs';
 import { buildDashboard } from '../build/build-dashboard.mjs';
 import { buildProgram, PROGRAM_FILES } from '../build/build-program.mjs';
 
-/** Output directories of the targets that are not single files. */
-const FOLDERS = { dashboard: 'dist/dashboard', controlplane: 'dist/controlplane', package: 'dist/package' };
+/** Outputs of the targets that are not bundles. */
+const FOLDERS = {
+  dashboard: 'dist/dashboard',
+  controlplane: 'dist/controlplane',
+  package: 'dist/package',
+  'cli-package': 'dist/hoodctl.tgz',
+};
 const ARCHITECTURES = ['x64', 'arm64'];
 
-/** `build [cli|agent|dashboard|controlplane|package …] [--arch x64|arm64]`: builds the named targets. */
+/** `build [cli|agent|dashboard|controlplane|package|cli-package …] [--arch x64|arm64]`: builds the named targets. */
 export async function run(args) {
   const { names, arch } = parse(args);
   const known = [...Object.keys(PROGRAM_FILES), ...Object.keys(FOLDERS)];
-  const wanted = names.length > 0 ? names : known.filter((name) => name !== 'package');
+  const wanted = names.length > 0 ? names : known.filter((name) => !name.endsWith('package'));
   const unknown = wanted.filter((name) => !known.includes(name));
   if (unknown.length > 0 || !ARCHITECTURES.includes(arch)) {
     console.error(`Usage: npm run build -- [${known.join('|')} …] [--arch ${ARCHITECTURES.join('|')}]`);
@@ -41,5 +48,7 @@ async function buildOne(name, arch) {
     return buildControlPlane(arch);
   }
   if (name === 'package') return (await import('../build/build-package.mjs')).buildPackage();
-  return buildProgram(name);
+  if (name !== 'cli-package') return buildProgram(name);
+  const { writeCliPackage } = await import('../build/build-cli-package.mjs');
+  return (await buildProgram('cli')) ?? writeCliPackage(join(ROOT, PROGRAM_FILES.cli), join(ROOT, FOLDERS[name]));
 }
