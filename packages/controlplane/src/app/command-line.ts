@@ -13,7 +13,7 @@ import { dataDirOf } from '../dev/data-directory.ts';
 import { processLog } from '../telemetry/process-log.ts';
 import { countOwnProcess } from '../telemetry/process-metrics.ts';
 import { type RoleName, runRole } from './run-role.ts';
-import { addServerCommands, type ProvideStores } from './server-commands.ts';
+import { addServerCommands, onServerDatabase, type ProvideStores } from './server-commands.ts';
 
 const ACTOR = 'system:command-line';
 
@@ -142,14 +142,17 @@ export function hoodcloudProgram(provideStores: ProvideStores = () => Promise.re
   }
 
   async function withDatabase(work: (db: Database) => Promise<void>): Promise<void> {
-    const { databaseUrl } = configured();
     const onIdleError = (error: Error) => void process.stderr.write(`database: ${error.message}\n`);
-    const db = openDatabase(openPool(databaseUrl, { max: 1, onIdleError }));
-    try {
-      await work(db);
-    } finally {
-      await db.destroy();
-    }
+    const workAt = async (url: string): Promise<void> => {
+      const db = openDatabase(openPool(url, { max: 1, onIdleError }));
+      try {
+        await work(db);
+      } finally {
+        await db.destroy();
+      }
+    };
+    if (settings().DATABASE_URL === undefined && (await onServerDatabase(provideStores, workAt))) return;
+    await workAt(configured().databaseUrl);
   }
 
   return program;

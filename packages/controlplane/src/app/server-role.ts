@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { ConfigError } from '../config/config.ts';
 import { DataDirectoryError, dataDirOf, hasEmbeddedDatabase, type LocalState } from '../dev/data-directory.ts';
-import { provideGatewayIdentity } from '../server/gateway-identity.ts';
+import { lastAddress, provideGatewayIdentity } from '../server/gateway-identity.ts';
 import { logInLocally } from '../server/local-login.ts';
 import { makeDataDirectory } from '../server/private-directory.ts';
 import type { ServerConfig } from '../server/server-config.ts';
@@ -23,6 +23,7 @@ export async function runServer(server: ServerConfig, logFile: string | undefine
   const file = logFile === '-' ? null : resolve(logFile ?? join(dataDir, 'hoodcloud.log'));
   say(`Everything is kept in ${dataDir}${file === null ? '' : `; the log is ${file}`}`);
   const log = localLog(settings, file);
+  const earlier = lastAddress(dataDir);
   let address: string | undefined;
   const prepare = async (later: Later) => {
     await requireFree('--api-listen', server.apiListen);
@@ -43,6 +44,9 @@ export async function runServer(server: ServerConfig, logFile: string | undefine
     say(`Chain files in   ${state.config_dir}`);
     say(`Agents join at   ${address ?? state.gateway} (TLS)`);
     say('Add a host with  hoodctl join-command');
+    if (earlier !== null && earlier !== lastAddress(dataDir)) {
+      say(`Hosts still connect to ${earlier}. To move them, run the line from \`hoodctl join-command\` on each.`);
+    }
     say(file === null ? 'Ready.' : 'Ready. Press Ctrl-C to stop; `hoodcloud server install` makes this a service.');
   };
   await runSingleMachine({ mode: 'server', dataDir, configDir, settings, temporalUiPort, log, prepare, ready }, stop);

@@ -7,7 +7,7 @@ import * as x509 from '@peculiar/x509';
 import { DataDirectoryError, replaceFile } from '../dev/data-directory.ts';
 
 const DAY_MS = 86_400_000;
-/** Hosts pin the CA, so replacing it means joining every host again. */
+/** Hosts pin the CA, so replacing it means running the join line on every host again. */
 const AUTHORITY_DAYS = 30 * 365;
 const CERTIFICATE_DAYS = 90;
 const RENEW_DAYS_BEFORE = 30;
@@ -76,7 +76,7 @@ function readAuthority(files: CertificateFiles, folder: string): X509Certificate
   } catch (cause) {
     throw new DataDirectoryError(
       `The certificate authority in ${folder} cannot be used: ${(cause as Error).message}. Restore ca.crt and ca.key ` +
-        'from a backup, or delete the directory and join every host again.',
+        'from a backup, or run `hoodcloud server rotate-ca`.',
       { cause },
     );
   }

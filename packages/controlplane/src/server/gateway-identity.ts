@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFile } from '../dev/data-directory.ts';
+import { readState, replaceFile } from '../dev/data-directory.ts';
 import type { Logger } from '../feature/feature.ts';
 import { hostAndPort } from '../telemetry/status-server.ts';
 import { certificateFiles, ensureCertificate } from './certificate-authority.ts';
@@ -9,6 +9,8 @@ import type { ServerConfig } from './server-config.ts';
 
 /** Also how soon a new address of this machine is in the certificate. */
 const CHECK_EVERY_MS = 10_000;
+/** The file in `tls` with every name that hosts were given. */
+export const ADVERTISED_NAMES = 'advertised-names';
 
 export interface GatewayIdentity {
   /** The gateway's TLS files and the address that hosts connect to. */
@@ -29,7 +31,7 @@ export async function provideGatewayIdentity(server: ServerConfig, log: Logger):
   }
   const address = given ?? withPort(likelyAddress(listen.host), listen.port);
   const folder = join(server.dataDir, 'tls');
-  const advertised = rememberName(folder, hostAndPort(address).host);
+  const advertised = rememberName(server.dataDir, hostAndPort(address).host);
   const renew = async (): Promise<void> => {
     const names = [...advertised, ...machineNames()];
     if (await ensureCertificate(folder, names)) log.info({ names }, 'issued a certificate for the gateway');
@@ -59,12 +61,22 @@ export async function provideGatewayIdentity(server: ServerConfig, log: Logger):
   };
 }
 
+/** The names that hosts were given, the latest first. */
+export function advertisedNames(dataDir: string): string[] {
+  const file = join(dataDir, 'tls', ADVERTISED_NAMES);
+  return existsSync(file) ? readFileSync(file, 'utf8').split(/\s+/).filter(Boolean) : [];
+}
+
+/** The `host:port` that the last start gave to hosts; null before the first, or without the server's own CA. */
+export function lastAddress(dataDir: string): string | null {
+  const [[name], state] = [advertisedNames(dataDir), readState(dataDir, 'server')];
+  return name === undefined || state === null ? null : withPort(name, hostAndPort(state.gateway).port);
+}
+
 /** Hosts keep the name that they joined by, so every name that was ever advertised stays in the certificate. */
-function rememberName(folder: string, name: string): string[] {
-  const file = join(folder, 'advertised-names');
-  const earlier = existsSync(file) ? readFileSync(file, 'utf8').split(/\s+/).filter(Boolean) : [];
-  const names = [...new Set([name, ...earlier])];
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  replaceFile(file, `${names.join('\n')}\n`, 0o644);
+function rememberName(dataDir: string, name: string): string[] {
+  const names = [...new Set([name, ...advertisedNames(dataDir)])];
+  mkdirSync(join(dataDir, 'tls'), { recursive: true, mode: 0o700 });
+  replaceFile(join(dataDir, 'tls', ADVERTISED_NAMES), `${names.join('\n')}\n`, 0o644);
   return names;
 }

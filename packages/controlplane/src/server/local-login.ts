@@ -35,7 +35,7 @@ export async function logInLocally(
   }
 }
 
-async function isRunning(dataDir: string): Promise<boolean> {
+export async function isRunning(dataDir: string): Promise<boolean> {
   if (!existsSync(dataDir)) return false;
   const unlock = await tryLock(dataDir);
   await unlock?.();

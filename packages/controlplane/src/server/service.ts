@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,12 +28,19 @@ const isRoot = (): boolean => process.getuid?.() === 0;
 /** How to read the service's log. */
 export const journalCommand = (): string => `journalctl ${isRoot() ? '-u' : '--user-unit'} hoodcloud-server`;
 
+export const stopCommand = (): string => `systemctl ${isRoot() ? '' : '--user '}stop hoodcloud-server`;
+
+export const isSetting = (name: string): boolean =>
+  name in SETTINGS.shape || name.replace(/_FILE$/, '') in SETTINGS.shape;
+
+/** The words that start this program again. */
+export const ownProgram = (): string[] => [process.execPath, ...process.execArgv, realpathSync(process.argv[1] ?? '')];
+
 /**
  * The unit that runs this program with these flags.
  * @throws ServiceError when the environment has settings, which the service would silently run without
  */
 export function unitFor(server: ServerConfig, flags: ServerFlags, env: NodeJS.ProcessEnv): string {
-  const isSetting = (name: string): boolean => name in SETTINGS.shape || name.replace(/_FILE$/, '') in SETTINGS.shape;
   // Many shells have these for other tools.
   const isUnused = (name: string): boolean => name.startsWith('AWS_') && !server.settings.HOODCLOUD_CONFIG_S3_URL;
   const lost = Object.keys(env).filter((name) => env[name] && isSetting(name) && !isUnused(name));
@@ -50,9 +57,8 @@ export function unitFor(server: ServerConfig, flags: ServerFlags, env: NodeJS.Pr
     '--gateway-listen': flags.gatewayListen,
     '--log-file': flags.logFile && flags.logFile !== '-' ? resolve(flags.logFile) : '-',
   };
-  const program = [process.execPath, ...process.execArgv, realpathSync(process.argv[1] ?? '')];
   return serverUnit({
-    command: [...program, 'server', ...Object.entries(options).flatMap(([flag, it]) => (it ? [flag, it] : []))],
+    command: [...ownProgram(), 'server', ...Object.entries(options).flatMap(([flag, it]) => (it ? [flag, it] : []))],
     environment: Object.fromEntries(PASSED_ON.flatMap((name) => (env[name] ? [[name, env[name]]] : []))),
     dataDir: server.dataDir,
     system: isRoot(),
@@ -74,8 +80,9 @@ export async function installService(dataDir: string, unit: string): Promise<Loc
   mkdirSync(dirname(file), { recursive: true });
   replaceFile(file, unit, 0o644);
   await systemctl('daemon-reload');
+  const earlier = stateWrittenAt(dataDir);
   await systemctl('enable', '--now', UNIT_NAME);
-  return untilReady(dataDir);
+  return untilReady(dataDir, earlier);
 }
 
 /** A user's services run only during a login, unless lingering is on. @returns whether the service starts at boot */
@@ -101,11 +108,16 @@ export function unitFile(): string {
   return join(process.env.XDG_CONFIG_HOME || join(homedir(), '.config'), 'systemd/user', UNIT_NAME);
 }
 
-async function untilReady(dataDir: string): Promise<LocalState> {
+function stateWrittenAt(dataDir: string): number | undefined {
+  return statSync(join(dataDir, 'server.json'), { throwIfNoEntry: false })?.mtimeMs;
+}
+
+/** @param earlier when the last state was written. One from another boot or machine may have the same process ID. */
+async function untilReady(dataDir: string, earlier: number | undefined): Promise<LocalState> {
   for (const deadline = Date.now() + READY_MS; Date.now() < deadline; await sleep(500)) {
     const pid = Number(await systemctl('show', '--property=MainPID', '--value', UNIT_NAME));
     if (pid === 0) break;
-    const state = readState(dataDir, 'server');
+    const state = stateWrittenAt(dataDir) === earlier ? null : readState(dataDir, 'server');
     if (state?.pid === pid) return state;
   }
   throw new ServiceError(`The service is installed, but did not become ready. See: ${journalCommand()}`);

@@ -36,6 +36,25 @@ export function serverUnit({ command, environment, dataDir, system }: UnitOption
   return `${lines.join('\n')}\n`;
 }
 
+/** The command and variables of a unit that `serverUnit` wrote. */
+export function readUnit(text: string): Pick<UnitOptions, 'command' | 'environment'> {
+  const lines = text.replaceAll('\\\n', ' ').split('\n');
+  const values = (key: string): string[][] =>
+    lines.filter((line) => line.startsWith(`${key}=`)).map((line) => unquoted(line.slice(key.length + 1)));
+  const pairs = values('Environment').flat();
+  return {
+    command: (values('ExecStart').at(-1) ?? []).map((word) => word.replaceAll('$$', '$')),
+    environment: Object.fromEntries(pairs.map((pair) => [pair.split('=', 1)[0], pair.slice(pair.indexOf('=') + 1)])),
+  };
+}
+
+function unquoted(line: string): string[] {
+  const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r' };
+  return [...line.matchAll(/"((?:[^"\\]|\\.)*)"|'([^']*)'|\S+/gs)].map(([bare, double, single]) =>
+    (double ?? single ?? bare).replace(/\\(.)/gs, (_, char: string) => escapes[char] ?? char).replaceAll('%%', '%'),
+  );
+}
+
 /** systemd reads C escapes in double quotes, and expands `%` everywhere. */
 function quoted(word: string): string {
   if (/^[\w./:=@-]+$/.test(word)) return word;

@@ -1,9 +1,12 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { hasEmbeddedDatabase, inUse, postgresFolder, tryLock } from '../../dev/data-directory.ts';
+import { hasEmbeddedDatabase, inUse, postgresFolder, readState, tryLock } from '../../dev/data-directory.ts';
 import { PostgresServer, runningPostgresUrl } from '../../dev/postgres-server.ts';
+import { hostAndPort } from '../../telemetry/status-server.ts';
+import { advertisedNames } from '../gateway-identity.ts';
 import { makeDataDirectory } from '../private-directory.ts';
-import { SETTINGS_FILE, type ServerConfig } from '../server-config.ts';
+import { SETTINGS_FILE, type ServerConfig, type ServerFlags } from '../server-config.ts';
 import { FILES, readArchive, TABLES } from './backup-archive.ts';
 import { BackupError } from './backup-error.ts';
 import { loadDatabase } from './database-copy.ts';
@@ -54,6 +57,16 @@ export async function restoreBackup(server: ServerConfig, file: string, replace:
     rmSync(staging, { recursive: true, force: true });
     await unlock();
   }
+}
+
+/** The flags that let hosts find a restored server. An IP address is left out, since it belongs to the old machine. */
+export function flagsForHosts({ dataDir, gatewayListen }: ServerConfig): ServerFlags {
+  const [name] = advertisedNames(dataDir);
+  const { port } = hostAndPort(readState(dataDir, 'server')?.gateway ?? gatewayListen);
+  return {
+    ...(name !== undefined && isIP(name) === 0 && { advertise: name }),
+    ...(port !== hostAndPort(gatewayListen).port && { gatewayListen: gatewayListen.replace(/\d+$/, String(port)) }),
+  };
 }
 
 async function inNewCluster(staging: string, load: (url: string) => Promise<void>): Promise<void> {

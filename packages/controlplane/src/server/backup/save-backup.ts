@@ -25,12 +25,16 @@ export async function saveBackup(server: ServerConfig, file: string, overwrite: 
   try {
     for (const name of [TABLES, FILES]) mkdirSync(join(folder, name));
     const created_at = new Date().toISOString();
-    const database = await withDatabase(server, (url) => saveDatabase(url, join(folder, TABLES)));
+    const database = await withServerDatabase(server, (url) => saveDatabase(url, join(folder, TABLES)));
     for (const [name, path] of Object.entries(filesOf(server))) if (path) copy(path, join(folder, FILES, name));
     await writeArchive(file, folder, { format: 1, created_at, database });
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+export function backupName(): string {
+  return `hoodcloud-backup-${new Date().toISOString().replace(/:|\.\d+/g, '')}.tar.gz`;
 }
 
 function filesOf({ dataDir, configDir, settingsFile }: ServerConfig): Record<string, string | null> {
@@ -55,7 +59,7 @@ function copy(from: string, to: string): void {
 }
 
 /** Embedded data comes first: while it exists, it has not been moved to an external database. */
-async function withDatabase<Result>(
+export async function withServerDatabase<Result>(
   { dataDir, databaseUrl }: ServerConfig,
   work: (url: string) => Promise<Result>,
 ): Promise<Result> {
