@@ -52,8 +52,8 @@ fetch() {
   echo "Authorization: Bearer $token" | curl -sS --http1.1 --speed-limit 1 --speed-time 120 -H @- -w '%{http_code}' "$@"
 }
 
-agent=/usr/bin/hoodcloud-agent
-if ! { systemctl cat hoodcloud-agent.service && "$agent" enroll --help | grep -e --token-file; } >/dev/null 2>&1; then
+# Unpacks the control plane's agent into $stage.
+download() {
   [ -n "$checksum" ] || refuse "the control plane has no agent for linux $arch"
   for tool in tar gzip; do command -v $tool >/dev/null || refuse "this host needs $tool"; done
   # /tmp and /var may be mounted noexec.
@@ -64,10 +64,30 @@ if ! { systemctl cat hoodcloud-agent.service && "$agent" enroll --help | grep -e
   [ "$(sha256sum <"$stage/archive")" = "$checksum  -" ] || refuse "the downloaded agent does not match its checksum"
   tar -xzf "$stage/archive" -C "$stage" --no-same-owner
   rm "$stage/archive"
+  "$stage/hoodcloud-agent" --version >/dev/null || refuse "the agent does not run on this host; it needs glibc 2.28 or newer"
+}
+
+# enroll AGENT FLAG...
+enroll() {
+  program=$1
+  shift
+  if [ -f "$here/ca.pem" ]; then set -- --ca-file "$here/ca.pem" "$@"; fi
+  echo "$token" | "$program" enroll --gateway "$address" --token-file - "$@"
+}
+
+agent=/usr/bin/hoodcloud-agent
+has_flag() { "$agent" enroll --help | grep -e "$1"; } >/dev/null 2>&1
+if ! { systemctl cat hoodcloud-agent.service >/dev/null 2>&1 && has_flag --token-file; }; then
+  download
   agent=$stage/hoodcloud-agent
-  "$agent" --version >/dev/null || refuse "the agent does not run on this host; it needs glibc 2.28 or newer"
   set -- --installer "$stage/install.sh" "$@"
+elif ! has_flag --reconnect-only &&
+  enroll "$agent" --dry-run --no-input "$@" 2>&1 | grep -q -e 'names the gateway' -e 'another CA' -e 'no control_plane.tls'; then
+  # An agent of 0.2.0 refuses a new address or CA. The current one makes that change for it, and is not installed.
+  download
+  enroll "$stage/hoodcloud-agent" --reconnect-only "$@"
+  case " $* " in *' --dry-run '*) exit ;; esac
+  if enroll "$agent" --dry-run --no-input "$@" 2>&1 | grep -q 'Already joined'; then exit; fi
 fi
 
-if [ -f "$here/ca.pem" ]; then set -- --ca-file "$here/ca.pem" "$@"; fi
-echo "$token" | "$agent" enroll --gateway "$address" --token-file - "$@"
+enroll "$agent" "$@"

@@ -95,7 +95,8 @@ it('joins once with a token, keeps its credential private, and leaves', async ()
     credential: 'secret',
   });
   expect((await stat(join(config.state_dir, 'credential.json'))).mode & 0o777).toBe(0o600);
-  await expect(joinHost(config, 'good-token', () => undefined)).rejects.toMatchObject({ code: 'already_joined' });
+  await expect(joinHost(config, 'good-token', () => undefined)).rejects.toMatchObject({ code: 'join_refused' });
+  expect(await loadCredential(config.state_dir)).not.toBeNull();
   await leaveHost(config, { force: false, keepCredential: false }, () => undefined);
   expect(await loadCredential(config.state_dir)).toBeNull();
   await expect(joinHost(config, 'good-token', () => undefined)).rejects.toMatchObject({

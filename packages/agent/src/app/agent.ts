@@ -32,7 +32,7 @@ import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
 import { markSession } from '../self-upgrade/session-mark.ts';
 import { SigningWatch } from '../signing/watch/signing-watch.ts';
-import { type AgentCredential, loadCredential } from '../state/agent-credential.ts';
+import { type AgentCredential, currentSecret, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';
 import { expireCheckpoints } from '../upgrade/checkpoint-expiry.ts';
@@ -197,7 +197,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   const contact = await ContactLog.open(config.state_dir, log, Date.now);
   const client = new GatewayClient({
     openChannel: () => openChannel(config.control_plane),
-    credential: credential.credential,
+    credential: () => currentSecret(config.state_dir, credential),
     log,
     listener: {
       hello: async () => ({

@@ -18,7 +18,8 @@ import { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import { mayPrepare } from './observe-mode.ts';
 
 /**
- * Joins the control plane. The host is prepared first, since the token can be used only once.
+ * Joins the control plane, or replaces the credential of a node that has joined. The host is prepared first, since the
+ * token can be used only once.
  * @param node may be omitted if only one of the host's nodes has yet to join
  * @throws AgentError `already_joined` | `join_refused` | `gateway_unreachable`
  */
@@ -28,25 +29,35 @@ export async function joinHost(
   say: (line: string) => void,
   node?: string,
 ): Promise<void> {
-  const config = await nodeToJoin(selectNodes(host, node));
-  const isShared = nodesOf(host).length > 1;
-  const [who, flag] = isShared ? [`node ${nodeName(config)}`, ` --node ${nodeName(config)}`] : ['this host', ''];
-  const known = await loadCredential(config.state_dir);
-  if (known !== null) {
-    throw new AgentError(
-      'already_joined',
-      `${who} has joined as ${known.nodeName || known.nodeId}: run \`hoodcloud-agent leave${flag}\` before joining again`,
-    );
+  const nodes = selectNodes(host, node);
+  const ids = await Promise.all(nodes.map(async ({ state_dir }) => (await loadCredential(state_dir))?.nodeId));
+  const open = nodes.filter((_, index) => ids[index] === undefined);
+  if (open.length > 1) throw chooseNode('several nodes of this host have not joined', open);
+  const [config] = open;
+  if (config !== undefined) await prepareNode(config);
+  const joined = await joinGateway(host.control_plane, token, config ? [] : ids.flatMap((id) => id ?? []));
+  const { nodeId, nodeName: name, credential } = joined;
+  const member = nodes[ids.indexOf(nodeId)];
+  if (member !== undefined) {
+    // It is the same node, so an open upgrade goes on.
+    await storeCredential(member.state_dir, { nodeId, nodeName: name, credential });
+    return say(`replaced the credential of ${name}; a running agent reconnects within a minute`);
   }
+  if (config === undefined) {
+    // A gateway of an earlier release does not check whose token it is.
+    throw new AgentError('already_joined', `the token was for ${name}, which is not on this host and needs a new one`);
+  }
+  await becomeMember(config, joined, say);
+  const who = nodesOf(host).length > 1 ? `node ${nodeName(config)} ` : '';
+  // `start` would do nothing to an agent that still runs as the node that left.
+  say(`${who}joined as ${name} (${nodeId}); now restart the agent: systemctl restart hoodcloud-agent`);
+}
+
+async function prepareNode(config: AgentConfig): Promise<void> {
   const shared = sharedByAdapters();
   for (const component of config.components) {
     if (mayPrepare(config, component)) await adapterFor(config, component, shared).prepare();
   }
-  const { nodeId, nodeName: name, credential } = await joinGateway(config.control_plane, token);
-  await becomeMember(config, { nodeId, nodeName: name, credential }, say);
-  // A running agent has read its configuration already, and may not know this node.
-  if (isShared) say(`${who} joined as ${name} (${nodeId}); now restart the agent: systemctl restart hoodcloud-agent`);
-  else say(`joined as ${name} (${nodeId}); now start the agent: systemctl start hoodcloud-agent`);
 }
 
 /** Stores a node's new identity. What it left unfinished under an earlier one is not resumed. */
@@ -59,14 +70,6 @@ export async function becomeMember(
   for (const id of left)
     say(`attempt ${id} was open when this host left and will not be resumed: check what it left behind`);
   await storeCredential(state_dir, { nodeId, nodeName, credential });
-}
-
-async function nodeToJoin(nodes: readonly AgentConfig[]): Promise<AgentConfig> {
-  const credentials = await Promise.all(nodes.map(({ state_dir }) => loadCredential(state_dir)));
-  const open = nodes.length === 1 ? nodes : nodes.filter((_, index) => credentials[index] === null);
-  if (open.length > 1) throw chooseNode('several nodes of this host have not joined', open);
-  if (open[0] !== undefined) return open[0];
-  throw new AgentError('already_joined', 'every node of this host has joined: add the new one to `nodes` first');
 }
 
 export interface LeaveOptions {
@@ -125,7 +128,7 @@ async function abandonOwn(config: AgentConfig): Promise<void> {
   await abandonOwnAttempts(await AttemptStore.open(config.state_dir, () => undefined), own.binary_name);
 }
 
-async function refuseWhileOpen(stateDir: string): Promise<void> {
+export async function refuseWhileOpen(stateDir: string): Promise<void> {
   const store = await AttemptStore.open(stateDir, () => undefined);
   const open = (await store.list()).find((record) => openOperations(record).length > 0);
   if (open === undefined) return;

@@ -18,6 +18,7 @@ interface EnrollFlags extends DiscoveryFlags {
   readonly input: boolean;
   readonly stateDir: string;
   readonly installer?: string;
+  readonly reconnectOnly?: boolean;
 }
 
 const HELP = `
@@ -42,6 +43,7 @@ export function addEnrollCommand(withConfig: (name: string, description: string)
     .option('--dry-run', 'only show what was found', false)
     .option('--no-input', 'refuse instead of asking when discovery is unsure')
     .option('--state-dir <directory>', 'the state_dir of a new agent.yaml', '/var/lib/hoodcloud')
+    .option('--reconnect-only', "only switch a joined host to this gateway's address and CA")
     .addOption(new Option('--installer <file>').hideHelp())
     .addHelpText('after', HELP);
   addDiscoveryOptions(command);

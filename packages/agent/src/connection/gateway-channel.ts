@@ -3,8 +3,8 @@ import { create } from '@bufbuild/protobuf';
 import { type ChannelCredentials, type ChannelOptions, Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import type { EnrollRequest, EnrollResponse, JoinResponse } from '@hoodcloud/contracts/wire/agent-v1';
-import { EnrollRequestSchema, JoinRequestSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import type { EnrollRequest, EnrollResponse, JoinResponse, NodeStanding } from '@hoodcloud/contracts/wire/agent-v1';
+import { EnrollRequestSchema, IdentifyRequestSchema, JoinRequestSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import type { ControlPlaneConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
@@ -49,11 +49,28 @@ export function platform(): { os: string; arch: string } {
 }
 
 /**
- * Exchanges a one-time join token for the node's own credential.
+ * Asks whether a gateway knows this node and its credential. An open session is not disturbed.
  * @throws AgentError `join_refused` | `gateway_unreachable`
  */
-export function join(controlPlane: ControlPlaneConfig, joinToken: string): Promise<JoinResponse> {
-  const request = create(JoinRequestSchema, { joinToken, ...thisHost() });
+export async function identify(
+  controlPlane: ControlPlaneConfig,
+  { nodeId, credential }: { readonly nodeId: string; readonly credential: string },
+): Promise<NodeStanding> {
+  const request = create(IdentifyRequestSchema, { nodeId, credential });
+  return (await call(controlPlane, agentGatewayService.identify, request, JOIN_TIMEOUT_MS)).standing;
+}
+
+/**
+ * Exchanges a one-time join token for the node's own credential.
+ * @param nodeIds the nodes that the token may be for; empty for any
+ * @throws AgentError `join_refused` | `gateway_unreachable`
+ */
+export function join(
+  controlPlane: ControlPlaneConfig,
+  joinToken: string,
+  nodeIds: string[] = [],
+): Promise<JoinResponse> {
+  const request = create(JoinRequestSchema, { joinToken, nodeIds, ...thisHost() });
   return call(controlPlane, agentGatewayService.join, request, JOIN_TIMEOUT_MS);
 }
 

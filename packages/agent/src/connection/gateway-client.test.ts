@@ -18,7 +18,7 @@ it('retries, without crashing, when the gateway refuses while the hello is being
       channel = new Client(NOBODY, credentials.createInsecure());
       return channel;
     },
-    credential: 'secret',
+    credential: async () => 'secret',
     log,
     random: () => 0,
     listener: {
@@ -57,7 +57,7 @@ it("uses the gateway's reconnect window after a lost session, and its own backof
   });
   const client = new GatewayClient({
     openChannel: async () => new Client(`127.0.0.1:${gateway.port}`, credentials.createInsecure()),
-    credential: 'secret',
+    credential: async () => 'secret',
     log,
     random: () => 0.001,
     listener: {

@@ -48,7 +48,8 @@ export interface GatewayListener {
 
 export interface GatewayClientOptions {
   readonly openChannel: () => Promise<Client>;
-  readonly credential: string;
+  /** Asked for each stream, because it can be replaced while the agent runs. */
+  readonly credential: () => Promise<string>;
   readonly log: Logger;
   readonly listener: GatewayListener;
   readonly random?: () => number;
@@ -101,8 +102,9 @@ export class GatewayClient {
     try {
       channel = await openChannel();
       const hello = { ...(await listener.hello()), capabilities: [...AGENT_CAPABILITIES] };
+      const secret = await credential();
       // Opened last, because a refused connection is a stream event that needs a listener right away.
-      const stream = openStream(channel, credential);
+      const stream = openStream(channel, secret);
       const reason = await new Promise<string>((resolve) => {
         const end = (why: string) => {
           clearTimeout(timer);

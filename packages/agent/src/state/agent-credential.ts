@@ -2,6 +2,9 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AgentError, errnoOf } from '../errors/agent-error.ts';
 import { removeDurably, replaceFile } from '../host/atomic-file.ts';
+import { readTextIfThere } from '../host/read-if-there.ts';
+
+const FORMER_NODE = 'former-node';
 
 /** This host's identity for the control plane. */
 export interface AgentCredential {
@@ -35,7 +38,21 @@ export async function storeCredential(stateDir: string, credential: AgentCredent
   await replaceFile(pathIn(stateDir), `${JSON.stringify(credential)}\n`, { mode: 0o600, ...owner });
 }
 
-/** Idempotent. */
+/** The newest secret of the node that the agent started as. Becoming another node takes a restart. */
+export async function currentSecret(stateDir: string, started: AgentCredential): Promise<string> {
+  const stored = await loadCredential(stateDir);
+  return (stored?.nodeId === started.nodeId ? stored : started).credential;
+}
+
+/** Keeps the node's ID, so that enrolling again does not duplicate the node. Idempotent. */
 export async function forgetCredential(stateDir: string): Promise<void> {
-  if ((await loadCredential(stateDir)) !== null) await removeDurably(pathIn(stateDir));
+  const known = await loadCredential(stateDir);
+  if (known === null) return;
+  await removeDurably(pathIn(stateDir));
+  await replaceFile(join(stateDir, FORMER_NODE), known.nodeId);
+}
+
+/** The node whose credential was last forgotten; empty for none. */
+export async function formerNodeId(stateDir: string): Promise<string> {
+  return (await readTextIfThere(join(stateDir, FORMER_NODE))) ?? '';
 }

@@ -109,6 +109,7 @@ export function renderJoinToken({ join_token, expires_at }: JoinTokenView): stri
     `Expires  ${expires_at}`,
     'The token is shown only once and can be used once. On the host:',
     `  hoodcloud-agent join --token ${join_token}`,
+    'If an older agent asks you to leave first, do so, join, and then run: systemctl restart hoodcloud-agent',
     '',
   ].join('\n');
 }

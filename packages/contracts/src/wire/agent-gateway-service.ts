@@ -27,6 +27,7 @@ function grpcMethod<M extends DescMethod>(method: M): GrpcMethod<M> {
 
 /** The agent gateway's service for grpc-js, on both sides: `{ join, enroll, connect, download }`. */
 export const agentGatewayService = {
+  identify: grpcMethod(AgentGatewayService.method.identify),
   join: grpcMethod(AgentGatewayService.method.join),
   enroll: grpcMethod(AgentGatewayService.method.enroll),
   connect: grpcMethod(AgentGatewayService.method.connect),

@@ -120,8 +120,23 @@ async function repeatAnswer(tx: Db, token: EnrollmentTokenView, host: HostToEnro
   return { nodes, pendingApproval: known.some((row) => row.pending_approval), notes: [] };
 }
 
+/** A node that left is still in the fleet, and would be listed twice. */
+async function refuseDuplicate(tx: Db, formerNodeId: string): Promise<void> {
+  const former = await tx
+    .selectFrom('nodes')
+    .select('name')
+    .where('id', '=', formerNodeId)
+    .where('removed_at', 'is', null)
+    .executeTakeFirst();
+  if (former === undefined) return;
+  throw new EnrollmentRefusedError(
+    `this node is still in the fleet as ${former.name}. To reconnect it, run \`hoodctl node join-token ${former.name}\`, and run the command that it prints here. If it is a different node, add --name NAME to this line`,
+  );
+}
+
 /** Hosts often share a host name, so a taken name gets a number. */
-async function freeName(tx: Db, { name, exactName }: NodeToEnroll): Promise<string> {
+async function freeName(tx: Db, { name, exactName, formerNodeId }: NodeToEnroll): Promise<string> {
+  if (!exactName && formerNodeId !== undefined) await refuseDuplicate(tx, formerNodeId);
   const stem = name.slice(0, 90);
   const rows = await tx
     .selectFrom('nodes')

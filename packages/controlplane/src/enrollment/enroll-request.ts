@@ -22,6 +22,7 @@ const component = z.object({
 });
 
 const node = z.object({
+  formerNodeId: z.guid().optional().catch(undefined),
   localName: name,
   name,
   exactName: z.boolean(),

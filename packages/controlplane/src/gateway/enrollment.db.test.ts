@@ -100,6 +100,13 @@ function shell(line: string): Promise<{ failed: boolean; output: string }> {
   });
 }
 
+it('does not duplicate a node that left but is still in the fleet, unless it is given another name', async () => {
+  const token = await newToken({ max_uses: 2 });
+  const [{ nodeId: formerNodeId, nodeName }] = (await enroll(token)).nodes;
+  await expect(enroll(token, { nodes: [node({ formerNodeId })] })).rejects.toThrow(`node join-token ${nodeName}`);
+  expect((await enroll(token, { nodes: [node({ formerNodeId, exactName: true })] })).nodes).toHaveLength(1);
+});
+
 describe('the join command', () => {
   it('runs the script with the token on stdin, and only if the fingerprint matches', async () => {
     const { command, token, fingerprint } = await newToken();

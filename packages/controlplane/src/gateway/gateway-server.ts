@@ -17,6 +17,9 @@ import {
   type EnrollRequest,
   type EnrollResponse,
   EnrollResponseSchema,
+  type IdentifyRequest,
+  type IdentifyResponse,
+  IdentifyResponseSchema,
   type JoinRequest,
   type JoinResponse,
   JoinResponseSchema,
@@ -32,6 +35,7 @@ import { checkJoin } from './messages/message-checks.ts';
 import { type GatewayTls, ServerCertificates } from './server-certificates.ts';
 import type { Enroll } from './sessions/agent-enrollment.ts';
 import { joinAgent } from './sessions/agent-join.ts';
+import { standingOf } from './sessions/agent-standing.ts';
 import { GatewayError } from './sessions/gateway-error.ts';
 import { TokenBucket } from './token-bucket.ts';
 
@@ -101,6 +105,9 @@ export class GatewayServer {
     });
     const open = new Set<Promise<void>>();
     server.addService(agentGatewayService as ServiceDefinition, {
+      identify: (call: ServerUnaryCall<IdentifyRequest, IdentifyResponse>, answer: sendUnaryData<IdentifyResponse>) => {
+        track(open, serveIdentify(parts, call, answer));
+      },
       join: (call: ServerUnaryCall<JoinRequest, JoinResponse>, answer: sendUnaryData<JoinResponse>) => {
         track(open, serveJoin(parts, call, answer));
       },
@@ -166,6 +173,18 @@ export class GatewayServer {
 function track(open: Set<Promise<void>>, work: Promise<void>): void {
   const tracked = work.finally(() => open.delete(tracked));
   open.add(tracked);
+}
+
+async function serveIdentify(
+  { db, log }: GatewayParts,
+  call: ServerUnaryCall<IdentifyRequest, IdentifyResponse>,
+  answer: sendUnaryData<IdentifyResponse>,
+): Promise<void> {
+  try {
+    answer(null, create(IdentifyResponseSchema, { standing: await standingOf(db, call.request) }));
+  } catch (error) {
+    answer(joinFailure(log, call.getPeer(), error));
+  }
 }
 
 async function serveJoin(

@@ -1,12 +1,18 @@
+import { once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
 import type { DiscoveredNode, Discovery } from '../../discovery/rules/findings.ts';
 import { storeCredential } from '../../state/agent-credential.ts';
 import { type EnrollOptions, enrollHost } from './enroll-host.ts';
 
-const GATEWAY = '127.0.0.1:1';
+/** A gateway that does not answer. */
+const silent = createServer((socket) => socket.destroy());
+await once(silent.listen(0, '127.0.0.1'), 'listening');
+afterAll(() => void silent.close());
+const GATEWAY = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
 
 let folder: string;
 let done: string[];
@@ -68,8 +74,6 @@ it('names each of several nodes after its chain, and a dry run changes nothing',
 });
 
 it.each<[string, object, Partial<EnrollOptions>]>([
-  ['names the gateway other:1', { control_plane: { address: 'other:1', tls: {} } }, {}],
-  ['has no control_plane.tls', { control_plane: { address: GATEWAY } }, {}],
   ['--observe was given', {}, { observe: true }],
   ['the chain of geth in agent.yaml could not be determined', {}, {}],
 ])('keeps an existing agent.yaml and refuses: %s', async (message, fields, options) => {
@@ -83,15 +87,4 @@ it('enrolls only the nodes of an existing agent.yaml that have not joined', asyn
   await storeCredential(join(folder, 'state'), { nodeId: 'id', nodeName: 'old', credential: 'c' });
   const said = await run({ nodes: [found('geth', 'holesky'), found('gaia', 'cosmoshub-4')] }, { dryRun: true });
   expect(said.match(/Would join.*/g)).toEqual(['Would join as box-hub on cosmoshub-4.']);
-});
-
-it('does not take a host of another control plane at the same address for its own', async () => {
-  await writeConfig();
-  await storeCredential(join(folder, 'state'), { nodeId: 'id', nodeName: 'old', credential: 'c' });
-  const [trusted, pinned] = [join(folder, 'gateway-ca.pem'), join(folder, 'pinned.pem')];
-  await writeFile(trusted, 'one CA');
-  await writeFile(pinned, 'another CA');
-  await expect(run({}, { caFile: pinned })).rejects.toThrow('a control plane with another CA');
-  expect(await run({}, { caFile: trusted })).toContain('Nothing changed.');
-  expect(done).toEqual([]);
 });

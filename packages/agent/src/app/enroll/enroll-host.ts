@@ -12,12 +12,13 @@ import type { Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { removeDurably } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { loadCredential } from '../../state/agent-credential.ts';
+import { formerNodeId, loadCredential } from '../../state/agent-credential.ts';
 import { becomeMember } from '../membership.ts';
 import { mayPrepare } from '../observe-mode.ts';
 import type { AgentService } from './agent-service.ts';
-import { authorityFile, existingConfig, requireAgreement, trustsOtherAuthority, writeHostFile } from './host-files.ts';
+import { authorityFile, existingConfig, writeHostFile } from './host-files.ts';
 import { type NamingFlags, type PlannedNode, planNode } from './nodes-to-enroll.ts';
+import { reconnectHost } from './reconnect-host.ts';
 
 /** The Ansible role looks for this line. */
 const UNCHANGED = 'Nothing changed.';
@@ -35,6 +36,8 @@ export interface EnrollOptions extends NamingFlags {
   readonly labels: Readonly<Record<string, string>>;
   readonly observe: boolean;
   readonly dryRun: boolean;
+  /** Changes only the address and CA, on behalf of an installed agent that cannot. */
+  readonly reconnectOnly?: boolean | undefined;
 }
 
 export interface EnrollParts {
@@ -49,10 +52,17 @@ export interface EnrollParts {
  * @throws AgentError `not_agreed` when discovery is unsure; `invalid_config`, `join_refused`, `gateway_unreachable`
  */
 export async function enrollHost(options: EnrollOptions, parts: EnrollParts): Promise<void> {
+  const reconnected = await reconnectHost(options, parts);
+  if (options.reconnectOnly) return;
+  const say = (line: string): void => (reconnected && line === UNCHANGED ? undefined : parts.say(line));
+  await enrollNodes(options, { ...parts, say });
+}
+
+async function enrollNodes(options: EnrollOptions, parts: EnrollParts): Promise<void> {
   const { service, say } = parts;
   const authority = options.caFile === undefined ? null : await readFile(options.caFile, 'utf8');
   const existing = await existingConfig(options.config);
-  if (existing !== null && (await hasJoined(existing, options, authority, say))) {
+  if (existing !== null && (await hasJoined(existing, say))) {
     if (options.dryRun || (await service.isRunning())) return say(UNCHANGED);
     await service.restart();
     return say('Started the agent.');
@@ -83,21 +93,9 @@ export async function enrollHost(options: EnrollOptions, parts: EnrollParts): Pr
 }
 
 /** Whether every node of an existing configuration has joined this control plane. */
-async function hasJoined(
-  config: AgentConfig,
-  options: EnrollOptions,
-  authority: string | null,
-  say: EnrollParts['say'],
-): Promise<boolean> {
-  requireAgreement(config, options);
+async function hasJoined(config: AgentConfig, say: EnrollParts['say']): Promise<boolean> {
   const credentials = await Promise.all(nodesOf(config).map(({ state_dir }) => loadCredential(state_dir)));
   const names = credentials.flatMap((credential) => credential?.nodeName ?? []);
-  if (names.length > 0 && (await trustsOtherAuthority(options.config, authority))) {
-    throw new AgentError(
-      'already_joined',
-      'this host has joined a control plane with another CA: run `hoodcloud-agent leave` first',
-    );
-  }
   if (names.length < credentials.length) return false;
   say(`Already joined as ${names.join(', ')}. To join again after a removal, first run: hoodcloud-agent leave`);
   return true;
@@ -176,5 +174,5 @@ async function prepared({ config, request }: PlannedNode): Promise<PlannedNode['
     }
   }
   const components = request.components.map((one) => ({ ...one, checksum: checksums.get(one.binaryName) ?? '' }));
-  return { ...request, components };
+  return { ...request, components, formerNodeId: await formerNodeId(config.state_dir) };
 }

@@ -9,16 +9,21 @@ import { type Check, type Finding, ok, trouble, warning } from './finding.ts';
 const CONNECT_MS = 10_000;
 const EXPIRES_SOON_MS = 14 * 86_400_000;
 const CHECK = 'gateway';
+const REFUSED = /credential|was removed|can no longer connect/;
+const MOVED = 'If the server has a new address or CA, run the line from `hoodctl join-command` on this host';
 
 /** Connects to the gateway as the agent would and checks its certificate, without sending a request. */
 export const checkGateway: Check = async ({ config }) => {
   const { address, tls } = config.control_plane;
-  const last = (await readContact(config.state_dir))?.last_contact_at ?? 'never';
+  const contact = await readContact(config.state_dir);
+  const last = contact?.last_contact_at ?? 'never';
   try {
     const socket = await dial(config.control_plane);
     const findings = tls === null ? [plainText(address)] : [certificate(address, socket as TLSSocket)];
     socket.destroy();
-    return findings;
+    if (contact?.connected !== false || !REFUSED.test(contact.reason)) return findings;
+    const todo = 'do as the gateway says; the agent tries again within a minute';
+    return [trouble(CHECK, `${address} refused the agent: ${contact.reason}`, todo)];
   } catch (error) {
     const found = `the gateway ${address} can't be reached: ${describeError(error).message}; last contact ${last}`;
     return [trouble(CHECK, found, whatToDo(error, config.control_plane))];
@@ -87,5 +92,5 @@ const HINTS: Readonly<Record<string, string>> = {
 function whatToDo(error: unknown, { address }: ControlPlaneConfig): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   const hint = HINTS[code] ?? `check that this host can reach ${address}: firewall, route, gateway`;
-  return `${hint}. Meanwhile nodes keep running, and \`hoodcloud-agent rollback\` still works`;
+  return `${hint}. ${MOVED}. Meanwhile nodes keep running, and \`hoodcloud-agent rollback\` still works`;
 }

@@ -50,6 +50,12 @@ export async function joinAgent(db: Database, request: JoinRequest): Promise<Joi
         `node ${node.name} is ${node.state}: no agent may join it`,
       );
     }
+    if (request.nodeIds.length > 0 && !request.nodeIds.includes(node.id)) {
+      throw new JoinRefusedError(
+        status.FAILED_PRECONDITION,
+        `it is for ${node.name}, but this host has joined as another node. Use it on the host of ${node.name}, or add that node to agent.yaml. To replace this host's node with it, first run \`hoodcloud-agent leave\``,
+      );
+    }
     const credential = await replaceCredential(tx, node.id);
     if (node.quarantined_at) await liftQuarantine(tx, node.id);
     await noteJoined(tx, node.id, platformOf(request.platform));

@@ -47,7 +47,10 @@ async function findCredentials(db: Db, hashes: readonly Buffer[]) {
 }
 
 function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): AuthenticatedNode {
-  if (!row) throw new NotAuthenticatedError(`the credential is unknown: ${REJOIN}`);
+  if (!row)
+    throw new NotAuthenticatedError(
+      `the credential is unknown: ${REJOIN}. If the fleet does not list the node, run the line from \`hoodctl join-command\` instead`,
+    );
   if (row.removed_at) {
     throw new NotAuthenticatedError(
       `node ${row.name} was removed: uninstall the agent, or run \`hoodcloud-agent leave\` and join again`,
@@ -70,7 +73,7 @@ function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): Authe
   };
 }
 
-const REJOIN = 'create a join token with `hoodctl node join-token` and join the agent again';
+const REJOIN = 'create a join token with `hoodctl node join-token` and run the command that it prints on this host';
 
 /** The error message for a credential that a later join replaced. */
 export function revokedMessage(nodeName: string): string {

@@ -89,6 +89,13 @@ export declare type JoinRequest = Message<"hoodcloud.agent.v1.JoinRequest"> & {
    * @generated from field: hoodcloud.agent.v1.Platform platform = 4;
    */
   platform?: Platform | undefined;
+
+  /**
+   * Set when a credential is replaced: the token must be for one of these nodes, or else it stays unused.
+   *
+   * @generated from field: repeated string node_ids = 80;
+   */
+  nodeIds: string[];
 };
 
 /**
@@ -96,6 +103,43 @@ export declare type JoinRequest = Message<"hoodcloud.agent.v1.JoinRequest"> & {
  * Use `create(JoinRequestSchema)` to create a new message.
  */
 export declare const JoinRequestSchema: GenMessage<JoinRequest>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.IdentifyRequest
+ */
+export declare type IdentifyRequest = Message<"hoodcloud.agent.v1.IdentifyRequest"> & {
+  /**
+   * @generated from field: string node_id = 1;
+   */
+  nodeId: string;
+
+  /**
+   * @generated from field: string credential = 2;
+   */
+  credential: string;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.IdentifyRequest.
+ * Use `create(IdentifyRequestSchema)` to create a new message.
+ */
+export declare const IdentifyRequestSchema: GenMessage<IdentifyRequest>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.IdentifyResponse
+ */
+export declare type IdentifyResponse = Message<"hoodcloud.agent.v1.IdentifyResponse"> & {
+  /**
+   * @generated from field: hoodcloud.agent.v1.NodeStanding standing = 1;
+   */
+  standing: NodeStanding;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.IdentifyResponse.
+ * Use `create(IdentifyResponseSchema)` to create a new message.
+ */
+export declare const IdentifyResponseSchema: GenMessage<IdentifyResponse>;
 
 /**
  * @generated from message hoodcloud.agent.v1.JoinResponse
@@ -186,6 +230,13 @@ export declare const EnrollRequestSchema: GenMessage<EnrollRequest>;
  * @generated from message hoodcloud.agent.v1.NodeToEnroll
  */
 export declare type NodeToEnroll = Message<"hoodcloud.agent.v1.NodeToEnroll"> & {
+  /**
+   * What this node was before `hoodcloud-agent leave`; empty if it never joined.
+   *
+   * @generated from field: string former_node_id = 80;
+   */
+  formerNodeId: string;
+
   /**
    * The node's name in agent.yaml.
    *
@@ -3232,6 +3283,43 @@ export declare type UpgradeProposal = Message<"hoodcloud.agent.v1.UpgradeProposa
 export declare const UpgradeProposalSchema: GenMessage<UpgradeProposal>;
 
 /**
+ * @generated from enum hoodcloud.agent.v1.NodeStanding
+ */
+export enum NodeStanding {
+  /**
+   * @generated from enum value: NODE_STANDING_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: NODE_STANDING_MEMBER = 1;
+   */
+  MEMBER = 1,
+
+  /**
+   * The node exists, but has another credential or none.
+   *
+   * @generated from enum value: NODE_STANDING_CREDENTIAL_REFUSED = 2;
+   */
+  CREDENTIAL_REFUSED = 2,
+
+  /**
+   * @generated from enum value: NODE_STANDING_REMOVED = 3;
+   */
+  REMOVED = 3,
+
+  /**
+   * @generated from enum value: NODE_STANDING_UNKNOWN = 4;
+   */
+  UNKNOWN = 4,
+}
+
+/**
+ * Describes the enum hoodcloud.agent.v1.NodeStanding.
+ */
+export declare const NodeStandingSchema: GenEnum<NodeStanding>;
+
+/**
  * @generated from enum hoodcloud.agent.v1.RuntimeHealth
  */
 export enum RuntimeHealth {
@@ -3664,6 +3752,17 @@ export declare const OutcomeSchema: GenEnum<Outcome>;
  * @generated from service hoodcloud.agent.v1.AgentGatewayService
  */
 export declare const AgentGatewayService: GenService<{
+  /**
+   * Says whether a node and its credential are known here, without opening a session. A host asks this before it
+   * switches to a new address or CA.
+   *
+   * @generated from rpc hoodcloud.agent.v1.AgentGatewayService.Identify
+   */
+  identify: {
+    methodKind: "unary";
+    input: typeof IdentifyRequestSchema;
+    output: typeof IdentifyResponseSchema;
+  },
   /**
    * Exchanges a one-time join token for the node's own credential.
    *
