@@ -1,6 +1,6 @@
 import type { ProbeConfig } from '@hoodcloud/agent/probes/component-probes';
 import { PRESET_NAMES, PRESETS, type PresetName } from '@hoodcloud/contracts/presets/presets';
-import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognition/recognitions';
+import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { type JsonAnswer, type JsonRequest, JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {

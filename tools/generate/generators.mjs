@@ -6,6 +6,12 @@
  */
 export const GENERATORS = [
   {
+    name: 'client-list',
+    command: ['node', 'tools/generate/client-list.mjs'],
+    outputs: ['packages/contracts/src/presets/client-list.ts'],
+    needs: 'tools/generate/client-list.mjs',
+  },
+  {
     name: 'wire',
     command: ['npx', 'buf', 'generate'],
     cwd: 'packages/contracts',

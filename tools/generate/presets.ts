@@ -1,5 +1,5 @@
 /** Writes docs/reference/presets.md from the built-in presets. */
-import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import { PRESETS } from '@hoodcloud/contracts/presets/presets';
 import { code, generatedBy, table, writePage } from './markdown.ts';
 

@@ -1,7 +1,7 @@
-import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
+import type { Recognition } from '@hoodcloud/contracts/presets/clients/recognition';
 import { PRESET_NAMES, PRESETS, presetNamed, unknownPresetMessage } from '@hoodcloud/contracts/presets/presets';
-import type { Recognition } from '@hoodcloud/contracts/presets/recognition/recognition';
-import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognition/recognitions';
+import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import type { Act, CommandIo } from '../command/command-io.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type ChainProfile, chainProfileSchema } from '../files/chain-profile.ts';
-import type { Preset } from './preset.ts';
+import type { Preset } from './clients/preset.ts';
 import { presetNamed, unknownPresetMessage } from './presets.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

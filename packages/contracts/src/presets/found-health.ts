@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { ComponentHealthRules } from '../files/chain-profile.ts';
-import type { PresetTiming } from './preset.ts';
+import type { PresetTiming } from './clients/preset.ts';
 import { presetNamed } from './presets.ts';
 
 const NAME = /^([A-Za-z]\w{0,99}(\.\w{1,30}){0,3})?$/;

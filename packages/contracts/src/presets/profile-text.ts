@@ -1,8 +1,8 @@
 import { Document, isSeq, parseDocument } from 'yaml';
 import { parseYamlFile } from '../files/yaml-file.ts';
+import { NODE_TYPES } from './clients/preset.ts';
 import { extendedProfileSchema } from './extended-profile.ts';
 import { type FoundHealth, rulesOfFoundHealth } from './found-health.ts';
-import { NODE_TYPES } from './preset.ts';
 
 /** A component that a host runs. */
 export interface PresetComponent {

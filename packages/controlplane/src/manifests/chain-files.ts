@@ -1,7 +1,7 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
+import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
-import type { Preset } from '@hoodcloud/contracts/presets/preset';
 import type { MinisignKey } from '@hoodcloud/contracts/signature/minisign';
 import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
 import { profilePath } from '@hoodcloud/domain/chain-config/chain-paths';

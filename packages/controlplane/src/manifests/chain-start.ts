@@ -1,6 +1,6 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
-import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 
 const HOUR_MS = 3_600_000;

@@ -1,10 +1,10 @@
-import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import type {
   EndpointName,
   EndpointRecognition,
   Query,
   Setting,
-} from '@hoodcloud/contracts/presets/recognition/recognition';
+} from '@hoodcloud/contracts/presets/clients/recognition';
+import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/json-path';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { isWithin } from '../../host/resolve-links.ts';

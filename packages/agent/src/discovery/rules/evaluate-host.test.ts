@@ -1,5 +1,5 @@
 import { PRESET_NAMES } from '@hoodcloud/contracts/presets/presets';
-import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognition/recognitions';
+import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { describe, expect, it } from 'vitest';
 import { summaryOf } from '../../testing/discovery-summary.ts';
 import { installed, recordedHost, unit } from '../../testing/recorded-host.ts';

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognition/recognitions';
+import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { followCommand, isLauncher, isSupervisor } from '../commands/follow-command.ts';
 import { type Invocation, invocationOf } from '../commands/invocation.ts';
 import type { HostFacts, Service } from '../facts/host-facts.ts';

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import { isWithin } from '../../host/resolve-links.ts';
 import { findProgram, isSupervisor, supervisedBinary } from '../commands/follow-command.ts';
 import { type Invocation, invocationOf, namesOf, plainName } from '../commands/invocation.ts';

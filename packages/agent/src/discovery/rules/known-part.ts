@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
+import type { Setting } from '@hoodcloud/contracts/presets/clients/recognition';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
-import type { Setting } from '@hoodcloud/contracts/presets/recognition/recognition';
 import { isWithin } from '../../host/resolve-links.ts';
 import { type Invocation, plainName } from '../commands/invocation.ts';
 import type { ServiceRuntime } from '../facts/host-facts.ts';

@@ -1,5 +1,5 @@
-import type { Recognition } from '@hoodcloud/contracts/presets/recognition/recognition';
-import { NOT_NODES, RECOGNITIONS } from '@hoodcloud/contracts/presets/recognition/recognitions';
+import type { Recognition } from '@hoodcloud/contracts/presets/clients/recognition';
+import { NOT_NODES, RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { withoutTag } from '../../runtime/docker/api/image-reference.ts';
 import { commandWords, leadingCommands } from '../commands/arguments.ts';
 import { isLauncher, isSupervisor } from '../commands/follow-command.ts';

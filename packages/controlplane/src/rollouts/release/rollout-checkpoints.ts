@@ -1,4 +1,4 @@
-import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import { type CheckpointPolicy, checkpointPolicy } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { RolloutRow } from '../store/rollout-row.ts';

@@ -1,6 +1,6 @@
 import { create, type Message, type MessageInitShape } from '@bufbuild/protobuf';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
-import type { Preset } from '@hoodcloud/contracts/presets/preset';
+import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import {
   type Activation,
   BudgetsSchema,

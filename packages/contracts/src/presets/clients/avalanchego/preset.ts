@@ -1,0 +1,50 @@
+import { NODE_TYPES, type Preset } from '../preset.ts';
+
+const avalanchego: Preset = {
+  title: 'AvalancheGo',
+  binary: 'avalanchego',
+  chain_data: { paths: ['db', 'chainData'] },
+  tested_with: [],
+  node_types: NODE_TYPES,
+  endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, on port 9650. Give the URL no path.' }],
+  health: {
+    probes: [
+      {
+        get: '/ext/health',
+        accept_statuses: [503],
+        values: {
+          avalanche_healthy: 'healthy',
+          avalanche_peers: 'checks.network.message.connectedPeers',
+          // A chain reports no height while it bootstraps.
+          avalanche_c_height: { path: 'checks.C.message.engine.consensus.lastAcceptedHeight', default: 0 },
+        },
+      },
+      { get: '/ext/health/readiness', accept_statuses: [503], values: { avalanche_bootstrapped: 'healthy' } },
+    ],
+    // Its own checks include its minimum of peers. They fail until it has bootstrapped, which is not a fault.
+    healthy_expression:
+      'metrics.avalanche_healthy == 1 || (metrics.avalanche_bootstrapped == 0 && metrics.avalanche_peers >= 1)',
+    synced_expression: 'metrics.avalanche_bootstrapped == 1',
+    height_metric: 'avalanche_c_height',
+  },
+  // The node renews its health report every 30 s by default.
+  timing: { max_block_interval_seconds: 300, health_wait_seconds: 120, startup_timeout_seconds: 600 },
+  budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
+  releases: {
+    github: 'ava-labs/avalanchego',
+    assets: {
+      'linux/amd64': 'avalanchego-linux-amd64-v{version}.tar.gz',
+      'linux/arm64': 'avalanchego-linux-arm64-v{version}.tar.gz',
+    },
+    member: 'avalanchego-v{version}/avalanchego',
+    signature: {
+      format: 'openpgp',
+      file: '{asset}.sig',
+      covers: 'asset',
+      key_url: 'https://downloads.avax.network/avalanchego.gpg.key',
+    },
+  },
+  hazards: ["A VM plugin must speak the node's RPCChainVM protocol version. List new plugins in the manifest's files."],
+};
+
+export const presets = { avalanchego } as const;

@@ -1,0 +1,24 @@
+import { DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
+import { cosmosSdk } from '../cosmos-sdk/preset.ts';
+import type { Preset } from '../preset.ts';
+
+const celestiaApp: Preset = {
+  ...cosmosSdk,
+  title: 'celestia-app',
+  binary: 'celestia-appd',
+  switches_by_itself: true,
+  tested_with: [],
+  releases: {
+    github: 'celestiaorg/celestia-app',
+    assets: { 'linux/amd64': 'celestia-app_Linux_x86_64.tar.gz', 'linux/arm64': 'celestia-app_Linux_arm64.tar.gz' },
+    member: 'celestia-appd',
+    checksums: 'checksums.txt',
+  },
+  hazards: [
+    'The binary contains earlier application versions and switches by itself. ' +
+      'Install it before the upgrade height, as an ordinary rollout and not as a fork.',
+    DOUBLE_SIGN_CHECK,
+  ],
+};
+
+export const presets = { 'celestia-app': celestiaApp } as const;

@@ -1,0 +1,6 @@
+import { sdkChain } from '../cosmos-recognition.ts';
+import type { Recognition } from '../recognition.ts';
+
+export const recognitions: readonly Recognition[] = [
+  sdkChain('celestia-app', ['celestia-appd'], ['celestiaorg/celestia-app']),
+];

@@ -1,0 +1,43 @@
+import { NODE_TYPES, type Preset } from '../preset.ts';
+
+const celestiaNode: Preset = {
+  title: 'celestia-node',
+  binary: 'celestia',
+  tested_with: [],
+  node_types: [...NODE_TYPES, 'bridge', 'light'],
+  endpoints: [
+    {
+      name: 'rpc',
+      required: true,
+      how_to_enable: 'On by default, on port 26658. The agent needs the token that "celestia TYPE auth read" prints.',
+    },
+  ],
+  // Peers are not read, because that needs an admin token.
+  health: {
+    probes: [
+      {
+        rpc: 'header.SyncState',
+        values: {
+          celestia_height: 'result.height',
+          celestia_target: 'result.to_height',
+          // The field is a message, and is absent without an error.
+          celestia_sync_ok: { path: 'result.error', equals: '', default: 1 },
+        },
+      },
+    ],
+    healthy_expression: 'metrics.celestia_height > 0 && metrics.celestia_sync_ok == 1',
+    synced_expression: 'metrics.celestia_height > 0 && metrics.celestia_target - metrics.celestia_height <= 5.0',
+    height_metric: 'celestia_height',
+  },
+  timing: { max_block_interval_seconds: 120, startup_timeout_seconds: 600 },
+  budgets: { acquire_seconds: 900, stop_seconds: 180, start_seconds: 60 },
+  releases: {
+    github: 'celestiaorg/celestia-node',
+    assets: { 'linux/amd64': 'celestia-node_Linux_x86_64.tar.gz', 'linux/arm64': 'celestia-node_Linux_arm64.tar.gz' },
+    member: 'celestia',
+    checksums: 'checksums.txt',
+  },
+  hazards: ['A release may need "celestia TYPE config-update". Run it as a hook, and check your own values after it.'],
+};
+
+export const presets = { 'celestia-node': celestiaNode } as const;

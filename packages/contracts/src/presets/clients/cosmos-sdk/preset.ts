@@ -1,0 +1,20 @@
+import { cometbft, DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
+import type { Preset } from '../preset.ts';
+
+const { binary: _, ...anyBinary } = cometbft;
+
+export const cosmosSdk: Preset = {
+  ...anyBinary,
+  title: 'Any Cosmos SDK chain',
+  tested_with: ['a Cosmos SDK v0.54 chain'],
+  budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
+  releases: {},
+  has_governance: true,
+  hazards: [
+    "The binary of a governance upgrade fails before the plan's height, and the old one fails after it. " +
+      'Declare such an upgrade as a fork.',
+    DOUBLE_SIGN_CHECK,
+  ],
+};
+
+export const presets = { 'cosmos-sdk': cosmosSdk } as const;

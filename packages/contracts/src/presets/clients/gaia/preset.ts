@@ -1,0 +1,16 @@
+import { cosmosSdk } from '../cosmos-sdk/preset.ts';
+import type { Preset } from '../preset.ts';
+
+const gaia: Preset = {
+  ...cosmosSdk,
+  title: 'Gaia (Cosmos Hub)',
+  binary: 'gaiad',
+  tested_with: [],
+  releases: {
+    github: 'cosmos/gaia',
+    assets: { 'linux/amd64': 'gaiad-v{version}-linux-amd64' },
+    checksums: 'SHA256SUMS-v{version}.txt',
+  },
+};
+
+export const presets = { gaia } as const;

@@ -1,0 +1,23 @@
+import { bitcoinCore } from '../bitcoin-core/preset.ts';
+import type { Preset } from '../preset.ts';
+
+const litecoinCore: Preset = {
+  ...bitcoinCore,
+  title: 'Litecoin Core',
+  binary: 'litecoind',
+  tested_with: ['Litecoin Core 0.21'],
+  timing: { ...bitcoinCore.timing, max_block_interval_seconds: 1800 },
+  releases: {
+    base_url: 'https://download.litecoin.org/litecoin-{version}/linux',
+    assets: {
+      'linux/amd64': 'litecoin-{version}-x86_64-linux-gnu.tar.gz',
+      'linux/arm64': 'litecoin-{version}-aarch64-linux-gnu.tar.gz',
+    },
+    member: 'litecoin-{version}/bin/litecoind',
+    layout: 'file',
+    // The list is clear-signed, so it is its own signature.
+    checksums: '../SHA256SUMS.asc',
+  },
+};
+
+export const presets = { 'litecoin-core': litecoinCore } as const;

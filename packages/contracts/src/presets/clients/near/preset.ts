@@ -1,0 +1,34 @@
+import { NODE_TYPES, type Preset } from '../preset.ts';
+
+const near: Preset = {
+  title: 'nearcore (NEAR)',
+  binary: 'neard',
+  chain_data: { paths: ['data', 'hot-data', 'cold-data'], signs_in_database: true },
+  tested_with: [],
+  node_types: NODE_TYPES,
+  endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, on port 3030.' }],
+  health: {
+    probes: [
+      {
+        rpc: 'status',
+        values: { near_height: 'result.sync_info.latest_block_height', near_syncing: 'result.sync_info.syncing' },
+      },
+      { rpc: 'network_info', values: { near_peers: 'result.num_active_peers' } },
+    ],
+    healthy_expression: 'metrics.near_peers >= 1',
+    synced_expression: 'metrics.near_syncing == 0',
+    height_metric: 'near_height',
+    reference: { rpc: 'status', height: 'result.sync_info.latest_block_height', max_lag_blocks: 50 },
+  },
+  // A rollback at the timeout would interrupt a migration.
+  timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 21_600 },
+  budgets: { acquire_seconds: 900, stop_seconds: 120, start_seconds: 60 },
+  // Operators build it from source.
+  releases: {},
+  hazards: [
+    'The first start may migrate the database, and an interrupted migration cannot be resumed. ' +
+      'If the release notes say DATABASE_UPGRADE: TRUE, set migration_type: breaking.',
+  ],
+};
+
+export const presets = { near } as const;

@@ -1,0 +1,34 @@
+import { NODE_TYPES, type Preset } from '../preset.ts';
+
+const opNode: Preset = {
+  title: 'op-node (OP Stack)',
+  binary: 'op-node',
+  tested_with: [],
+  node_types: NODE_TYPES,
+  endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, at --rpc.addr and --rpc.port.' }],
+  // Peers are not read, because a node can derive the chain from L1 without any.
+  health: {
+    probes: [
+      {
+        rpc: 'optimism_syncStatus',
+        values: {
+          op_block: 'result.unsafe_l2.number',
+          op_block_time: 'result.unsafe_l2.timestamp',
+          op_l1_head: 'result.head_l1.number',
+          op_l1_head_time: 'result.head_l1.timestamp',
+        },
+      },
+    ],
+    // All values are 0 until the node has reached L1 and its execution client.
+    healthy_expression: 'metrics.op_l1_head > 0 && metrics.op_block > 0',
+    // Expressions have no clock, so the head of L1 stands in for it.
+    synced_expression: 'metrics.op_l1_head > 0 && metrics.op_l1_head_time - metrics.op_block_time <= 60.0',
+    height_metric: 'op_block',
+  },
+  timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 600 },
+  budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
+  releases: { image: 'us-docker.pkg.dev/oplabs-tools-artifacts/images/op-node:v{version}' },
+  hazards: [],
+};
+
+export const presets = { 'op-node': opNode } as const;

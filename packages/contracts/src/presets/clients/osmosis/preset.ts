@@ -1,0 +1,17 @@
+import { cosmosSdk } from '../cosmos-sdk/preset.ts';
+import type { Preset } from '../preset.ts';
+
+const osmosis: Preset = {
+  ...cosmosSdk,
+  title: 'Osmosis',
+  binary: 'osmosisd',
+  tested_with: [],
+  releases: {
+    github: 'osmosis-labs/osmosis',
+    assets: { 'linux/amd64': 'osmosisd-{version}-linux-amd64', 'linux/arm64': 'osmosisd-{version}-linux-arm64' },
+    checksums: 'sha256sum.txt',
+    image: 'osmolabs/osmosis:{version}',
+  },
+};
+
+export const presets = { osmosis } as const;

@@ -1,0 +1,56 @@
+import { NODE_TYPES, type Preset } from '../preset.ts';
+
+const polkadot: Preset = {
+  title: 'Polkadot',
+  binary: 'polkadot',
+  chain_data: { paths: ['chains/*/db', 'chains/*/paritydb'], signs_in_database: true },
+  tested_with: [],
+  node_types: NODE_TYPES,
+  endpoints: [
+    { name: 'rpc', required: true, how_to_enable: 'On by default, on port 9944.' },
+    {
+      name: 'metrics',
+      required: false,
+      how_to_enable: "On by default, on port 9615. A validator's votes are read there.",
+    },
+  ],
+  health: {
+    probes: [
+      {
+        rpc: 'system_health',
+        values: {
+          substrate_peers: 'result.peers',
+          substrate_syncing: 'result.isSyncing',
+          substrate_needs_peers: 'result.shouldHavePeers',
+        },
+      },
+      { rpc: 'chain_getHeader', values: { substrate_best: 'result.number' } },
+    ],
+    healthy_expression: 'metrics.substrate_peers >= 1 || metrics.substrate_needs_peers == 0',
+    synced_expression: 'metrics.substrate_syncing == 0',
+    height_metric: 'substrate_best',
+    reference: { rpc: 'chain_getHeader', height: 'result.number' },
+  },
+  timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 600 },
+  budgets: { acquire_seconds: 900, stop_seconds: 120, start_seconds: 60 },
+  releases: {
+    github: 'paritytech/polkadot-sdk',
+    // A version is a name such as stable2512-2.
+    tag: 'polkadot-{version}',
+    assets: { 'linux/amd64': 'polkadot' },
+    files: ['polkadot-prepare-worker', 'polkadot-execute-worker'].map((path) => ({
+      path,
+      assets: { 'linux/amd64': path },
+    })),
+    checksums: '{asset}.sha256',
+    signature: {
+      format: 'openpgp',
+      file: '{asset}.asc',
+      covers: 'asset',
+      fingerprints: ['90BD75EBBB8E95CB3DA6078F94A4029AB4B35DAE', '9D4B2B6EB8F97156D19669A9FF0812D491B96798'],
+    },
+  },
+  hazards: ['The two workers must have the same version as the node. A manifest must list them in its files.'],
+};
+
+export const presets = { polkadot } as const;

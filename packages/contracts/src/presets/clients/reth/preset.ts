@@ -1,0 +1,27 @@
+import { executionClient } from '../ethereum-execution-preset.ts';
+import type { Preset } from '../preset.ts';
+
+const reth: Preset = {
+  ...executionClient('Start reth with --http. It listens on port 8545.'),
+  title: 'reth',
+  binary: 'reth',
+  chain_data: { paths: ['db', 'static_files', 'rocksdb'] },
+  releases: {
+    github: 'paradigmxyz/reth',
+    assets: {
+      'linux/amd64': 'reth-v{version}-x86_64-unknown-linux-gnu.tar.gz',
+      'linux/arm64': 'reth-v{version}-aarch64-unknown-linux-gnu.tar.gz',
+    },
+    member: 'reth',
+    signature: {
+      format: 'openpgp',
+      file: '{asset}.asc',
+      covers: 'asset',
+      fingerprints: ['50FB7CC55B2E8AFA59FE03B7AA5ED56A7FBF253E'],
+    },
+    image: 'ghcr.io/paradigmxyz/reth:v{version}',
+  },
+  hazards: ['The move to database v2 is a separate step, which takes up to a day on an archive node.'],
+};
+
+export const presets = { reth } as const;

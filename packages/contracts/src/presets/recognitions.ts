@@ -1,0 +1,18 @@
+import { CLIENT_RECOGNITIONS } from './client-list.ts';
+import type { Recognition } from './clients/recognition.ts';
+
+/** The first that matches a program wins, so the one that accepts any name is last. */
+export const RECOGNITIONS: readonly Recognition[] = CLIENT_RECOGNITIONS.toSorted(
+  (a, b) => Number(a.programs.length === 0) - Number(b.programs.length === 0),
+);
+
+/** Programs that often run beside a node and look like one. Discovery does not ask about them. */
+export const NOT_NODES: readonly RegExp[] = [
+  /exporter|relayer|feeder|monitor|watcher|proxy|hoodcloud|-cli$|^(cosmovisor|hermes|rly|horcrux|tmkms|tenderduty)$/,
+  /^(mev-boost|commit-boost|web3signer|slinky|electrs|prometheus|alertmanager|grafana.*|loki|promtail|alloy)$/,
+  /^(nginx|caddy|traefik|apache2|httpd|sshd|postgres|mysqld|mariadbd|redis-server|influxd|etcd|consul|vault|nomad)$/,
+  /^(docker|docker-compose|dockerd|containerd|podman|conmon|registry|docker-registry|kubelet|k3s|tailscaled|temporal|nats-server|tor)$/,
+];
+
+/** Options by which most clients take their data directory. They are a hint for a client that has no preset. */
+export const DATA_DIR_OPTIONS: readonly string[] = ['home', 'datadir', 'data-dir', 'data-path', 'base-path', 'ledger'];
