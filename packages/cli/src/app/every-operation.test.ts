@@ -96,6 +96,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   createEnrollmentToken: 'join-command',
   listEnrollmentTokens: 'token list',
   revokeEnrollmentToken: `token revoke ${ID}`,
+  updateNode: `node label ${ID} zone=eu-2 rack-`,
   approveNode: `node approve ${ID}`,
   removeNode: `node remove ${ID}`,
   listIncidents: 'incident list',

@@ -6,6 +6,7 @@ import { resolveNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
 import { pairs } from '../command/pairs-option.ts';
+import { addChangeCommands } from './change-commands.ts';
 import { addHoldCommands } from './hold-commands.ts';
 import { addMonitoringCommands, printChartsAndLogs } from './monitoring-commands.ts';
 import { nodeHistory, nodeSummary } from './node-history.ts';
@@ -102,6 +103,7 @@ export function addNodeCommands(program: Command, act: Act): void {
     .description('remove a node from the fleet; its history is kept, and it keeps running on its host')
     .option('--reason <text>', 'why, for the audit log')
     .action(act<{ reason?: string }>(remove));
+  addChangeCommands(node, act);
   addMonitoringCommands(node, act);
   addHoldCommands(node, act);
 }
@@ -177,9 +179,7 @@ async function remove(io: CommandIo, [given = '']: readonly string[], { reason }
   io.remark(
     'To uninstall the agent, run on the host: /usr/lib/hoodcloud-agent/remove.sh (or dpkg --purge hoodcloud-agent)',
   );
-  io.remark(
-    'If the host has other nodes, run "hoodcloud-agent leave --node NAME" and delete the node from agent.yaml.',
-  );
+  io.remark('If the host has other nodes, run this there instead: hoodcloud-agent refresh --remove UNIT_OR_CONTAINER');
 }
 
 async function nameVersion(io: CommandIo, [given = '', binary = '', version = '']: readonly string[]): Promise<void> {

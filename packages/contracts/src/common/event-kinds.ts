@@ -36,6 +36,8 @@ export const EVENT_KINDS = [
   'node_joined',
   'node_approved',
   'node_agent_upgrade',
+  'node_updated',
+  'node_moved_out',
   'node_removed',
   'node_version_named',
   'node_quarantined',

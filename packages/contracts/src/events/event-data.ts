@@ -169,6 +169,16 @@ export const EVENT_DATA = {
     version: z.string().describe('The version of the new agent.'),
     message: z.string().describe('Why it was left out or failed; otherwise empty.'),
   }),
+  node_updated: z.object({
+    name: z.string().describe('The name of the node after the change.'),
+    previous_name: z.string().describe('Its name before the change.'),
+    node_type: z.string().describe('Its type after the change.'),
+    labels: z.record(z.string(), z.string()).describe('All its labels after the change.'),
+    reason: why,
+  }),
+  node_moved_out: z.object({
+    confirmed_by: z.enum(['host', 'operator']).describe('Who stated that the node no longer runs on its old host.'),
+  }),
   node_approved: z.object({ reason: why }),
   node_removed: z.object({ name: z.string().describe('The name that the node had.'), reason: why }),
   node_version_named: z.object({

@@ -40,6 +40,8 @@ export const EVENT_SUBJECTS = {
   join_token_issued: 'events.node.{nodeID}.join_token_issued',
   node_joined: 'events.node.{nodeID}.joined',
   node_agent_upgrade: 'events.node.{nodeID}.agent_upgrade',
+  node_updated: 'events.node.{nodeID}.updated',
+  node_moved_out: 'events.node.{nodeID}.moved_out',
   node_approved: 'events.node.{nodeID}.approved',
   node_removed: 'events.node.{nodeID}.removed',
   node_version_named: 'events.node.{nodeID}.version_named',

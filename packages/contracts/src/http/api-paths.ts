@@ -42,7 +42,7 @@ export const PATHS = {
   validators: '/api/v1/validators',
   node: (id: string) => `/api/v1/nodes/${id}`,
   nodeJoinToken: (id: string) => `/api/v1/nodes/${id}/join-token`,
-  nodeControl: (id: string, control: 'hold' | 'pin' | 'release' | 'approve' | 'remove') =>
+  nodeControl: (id: string, control: 'hold' | 'pin' | 'release' | 'approve' | 'remove' | 'update') =>
     `/api/v1/nodes/${id}/${control}`,
   nodeVersion: (id: string, binary: string) => `/api/v1/nodes/${id}/components/${encodeURIComponent(binary)}/version`,
   agents: '/api/v1/agents',

@@ -27,6 +27,7 @@ export function componentProblems({ components }: Pick<NodeView, 'components'>):
     [
       others.length > 0 && { label: 'runs twice', text: `${name} has a second instance: ${others.join(', ')}.` },
       part.crash_looping && { label: 'crash loop', text: `${name} keeps crashing and restarting.` },
+      ...(part.host_changes ?? []).map((text) => ({ label: 'host changed', text })),
       part.drift && { label: 'drifted', text: `${name} ${DRIFT_TEXTS[part.drift]}.` },
       part.active && part.health_error && probeProblem(name, part.health_error),
     ].flatMap((problem) => problem || []),
@@ -51,9 +52,13 @@ export function nodeHealthText(node: NodeView): string {
 
 /** The node's state with the labels of its problems, such as `healthy (drifted)`. */
 export function stateText(
-  node: Pick<NodeView, 'components' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at'>,
+  node: Pick<
+    NodeView,
+    'components' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at' | 'moved_out_at'
+  >,
 ): string {
   if (node.removed_at) return 'removed';
+  if (node.moved_out_at) return 'moving';
   if (node.pending_approval) return 'pending approval';
   const labels = [...new Set(componentProblems(node).map(({ label }) => label))];
   if (node.observe_only) labels.push('read-only');

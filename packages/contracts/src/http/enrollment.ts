@@ -36,6 +36,19 @@ export const createEnrollmentTokenSchema = z
       .regex(GATEWAY_ADDRESS, 'must be host:port')
       .optional()
       .describe('`host:port` at which hosts reach the gateway. Default: the address that the gateway advertises.'),
+    move: z
+      .strictObject({
+        node_id: uuidSchema.describe('The node that moves.'),
+        old_host_is_off: z
+          .boolean()
+          .default(false)
+          .describe('States that its offline host will never start it again. Default: false.'),
+      })
+      .optional()
+      .describe(
+        'Lets one host take over this node instead of registering new ones, without a further approval. Fails with ' +
+          '409 `node_may_run` unless `hoodcloud-agent move-out` has stopped the node on its old host.',
+      ),
     reason: auditReasonSchema
       .optional()
       .describe('Why you are making this request. Optional; recorded in the audit log.'),
@@ -52,6 +65,7 @@ export const enrollmentTokenSchema = z
     max_uses: z.number().int().nullable().describe('How many hosts may enroll with it; null for any number.'),
     labels: z.record(z.string(), z.string()).describe('Labels for every node that enrolls with it.'),
     requires_approval: z.boolean().describe('Whether each node must be approved before it can connect.'),
+    moves_node_id: uuidSchema.optional().describe('The node that a host takes over with it, if it is for a move.'),
     created_by: z.string().describe('Who created the token.'),
     created_at: timestampSchema.describe('When the token was created.'),
     expires_at: timestampSchema.describe('When the token expires.'),

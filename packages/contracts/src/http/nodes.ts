@@ -50,6 +50,18 @@ export const createNodeSchema = z
 export type CreateNodeInput = z.input<typeof createNodeSchema>;
 export type CreateNodeRequest = z.infer<typeof createNodeSchema>;
 
+export const updateNodeSchema = z
+  .strictObject({
+    name: createNodeSchema.shape.name.optional().describe('The new name. Default: the name stays.'),
+    labels: z
+      .record(z.string().min(1).max(100), z.string().max(500).nullable())
+      .optional()
+      .describe('Labels to set; null removes one. Labels that are not listed stay.'),
+    reason: createNodeSchema.shape.reason,
+  })
+  .meta({ id: 'UpdateNode', examples: [{ name: 'validator-2', labels: { zone: 'eu-2', rack: null } }] });
+export type UpdateNodeRequest = z.infer<typeof updateNodeSchema>;
+
 export const nodeComponentSchema = z.object({
   binary_name: z.string().describe('The component, by its name in the chain profile.'),
   runtime_type: z.enum(['systemd', 'docker', 'process']).describe('What manages the component on its host.'),
@@ -101,6 +113,10 @@ export const nodeComponentSchema = z.object({
     .array(checkpointSchema)
     .optional()
     .describe('The checkpoints of chain data that its host can restore, newest first.'),
+  host_changes: z
+    .array(z.string())
+    .optional()
+    .describe('How the host differs from its `agent.yaml`, such as a changed port or a new node, and what to do.'),
   health_error: z.string().nullable().describe('Why its health or height is unknown; null if there is no such error.'),
   drift: z
     .enum(DRIFT_KINDS)
@@ -166,6 +182,10 @@ export const nodeSchema = z
       .optional()
       .describe('Whether the node waits for approval. Until then its agent cannot connect.'),
     observe_only: z.boolean().optional().describe('Whether its agent is in observe mode, and refuses every change.'),
+    moved_out_at: timestampSchema
+      .nullable()
+      .optional()
+      .describe('When it left its old host; null unless it is waiting to join from a new one.'),
     removed_at: timestampSchema.nullable().optional().describe('When the node was removed; null if it was not.'),
     platform: z
       .string()

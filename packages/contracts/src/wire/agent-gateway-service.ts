@@ -25,11 +25,12 @@ function grpcMethod<M extends DescMethod>(method: M): GrpcMethod<M> {
   };
 }
 
-/** The agent gateway's service for grpc-js, on both sides: `{ join, enroll, connect, download }`. */
+/** The agent gateway's service for grpc-js, on both sides. */
 export const agentGatewayService = {
   identify: grpcMethod(AgentGatewayService.method.identify),
   join: grpcMethod(AgentGatewayService.method.join),
   enroll: grpcMethod(AgentGatewayService.method.enroll),
+  reportNode: grpcMethod(AgentGatewayService.method.reportNode),
   connect: grpcMethod(AgentGatewayService.method.connect),
   download: grpcMethod(AgentGatewayService.method.download),
 };

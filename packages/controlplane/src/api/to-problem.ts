@@ -16,6 +16,8 @@ const CONFLICTS: ReadonlySet<string> = new Set([
   'chain_file_in_source',
   'chain_files_changed',
   'node_busy',
+  'node_may_run',
+  'node_removed',
   'plan_changed',
   'plan_expired',
   'plan_started',

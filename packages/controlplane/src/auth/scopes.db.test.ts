@@ -116,6 +116,7 @@ const NEEDED: Readonly<Record<Scope, readonly string[]>> = {
     'upgradeAgents',
     'cancelAgentUpgrade',
     'approveNode',
+    'updateNode',
     'removeNode',
     'putUpload',
     'deleteUpload',

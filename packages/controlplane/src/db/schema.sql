@@ -209,8 +209,10 @@ create table enrollment_tokens (
   created_at timestamp with time zone default now() not null,
   expires_at timestamp with time zone not null,
   revoked_at timestamp with time zone,
+  moves_node_id uuid,
   constraint enrollment_tokens_token_hash_key UNIQUE (token_hash),
   constraint enrollment_tokens_pkey PRIMARY KEY (id),
+  constraint enrollment_tokens_moves_node_id_fkey FOREIGN KEY (moves_node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint enrollment_tokens_check CHECK ((uses <= max_uses)),
   constraint enrollment_tokens_max_uses_check CHECK ((max_uses > 0))
 );
@@ -402,6 +404,7 @@ create table node_components (
   health text,
   local_keys text[],
   checkpoints jsonb default '[]'::jsonb not null,
+  host_changes text[] default '{}'::text[] not null,
   constraint node_components_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_components_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_components_artifact_kind_check CHECK (((artifact_kind)::text = ANY ((ARRAY['file'::character varying, 'image'::character varying])::text[]))),
@@ -515,6 +518,7 @@ create table nodes (
   reference_grew_at timestamp with time zone,
   signing jsonb,
   signed_at timestamp with time zone,
+  moved_out_at timestamp with time zone,
   agent_version text,
   agent_checksum text,
   constraint nodes_name_key UNIQUE (name),

@@ -10,8 +10,10 @@ import { hashAgentSecret } from '../nodes/agent-secret.ts';
 import { nameByDiscovery } from '../nodes/naming.ts';
 import { admitNode, noteJoined } from '../nodes/node-identity.ts';
 import { insertNode } from '../nodes/node-service.ts';
+import { updateNode } from '../nodes/update-node.ts';
 import { EnrollmentRefusedError, type HostToEnroll, type NodeToEnroll } from './enroll-request.ts';
 import { countUse, lockToken, requireActive } from './enrollment-tokens.ts';
+import { arrivingNode } from './move-node.ts';
 
 /** What a chain's profile must cover for a node. */
 export interface ChainNeeds {
@@ -39,7 +41,7 @@ export interface EnrolledHost {
 }
 
 /**
- * Registers all nodes of a host, or none. It only ever creates nodes, so a token gives no access to an existing one.
+ * Registers all nodes of a host, or none. A token gives access to no existing node but the one that it moves.
  * @throws TokenRefusedError, EnrollmentRefusedError, and what `prepareChain` throws
  */
 export function enrollHost(db: Database, prepareChain: PrepareChain, host: HostToEnroll): Promise<EnrolledHost> {
@@ -50,6 +52,7 @@ export function enrollHost(db: Database, prepareChain: PrepareChain, host: HostT
     if (repeated !== null) return repeated;
     requireActive(token);
     await countUse(tx, token.id);
+    if (token.moves_node_id !== undefined) return moveIn(tx, prepareChain, token, token.moves_node_id, host);
     const enrolled: EnrolledHost = { nodes: [], pendingApproval: token.requires_approval, notes: [] };
     // A host that nobody has approved must not decide a chain's profile.
     if (!token.requires_approval) enrolled.notes.push(...(await prepareChain(tx, host.nodes, actorOf(token))));
@@ -61,6 +64,22 @@ export function enrollHost(db: Database, prepareChain: PrepareChain, host: HostT
     }
     return enrolled;
   });
+}
+
+async function moveIn(
+  tx: Db,
+  prepareChain: PrepareChain,
+  token: EnrollmentTokenView,
+  nodeId: string,
+  host: HostToEnroll,
+): Promise<EnrolledHost> {
+  const node = await arrivingNode(tx, nodeId, host);
+  const notes = await prepareChain(tx, [node], actorOf(token));
+  await updateNode(tx, nodeId, { labels: { host: null, ...host.labels, ...token.labels } }, actorOf(token));
+  await tx.deleteFrom('node_enrollments').where('node_id', '=', nodeId).execute();
+  await recordJoin(tx, token, host, nodeId, node);
+  const credential = await replaceCredential(tx, nodeId);
+  return { nodes: [{ nodeId, nodeName: node.name, credential }], pendingApproval: false, notes };
 }
 
 /** Lets a pending node connect, and gives its chain a profile if it has none. Has no effect on any other node. */
@@ -85,7 +104,7 @@ export async function approveNode(
 }
 
 /** One at a time across gateways, so that two hosts never pick the same name or both make a chain's profile. */
-async function lockEnrollments(tx: Db): Promise<void> {
+export async function lockEnrollments(tx: Db): Promise<void> {
   await sql`select pg_advisory_xact_lock(hashtext('hoodcloud enrollment'))`.execute(tx);
 }
 
@@ -106,8 +125,10 @@ async function repeatAnswer(tx: Db, token: EnrollmentTokenView, host: HostToEnro
     .where('e.retry_key_hash', '=', hashAgentSecret(host.retryKey))
     .where('e.token_id', '=', token.id)
     .where('n.removed_at', 'is', null)
-    .where('n.last_heartbeat_at', 'is', null)
-    .where(sql<boolean>`not exists (select from agent_sessions s where s.node_id = n.id)`)
+    .where(sql<boolean>`coalesce(n.last_heartbeat_at < n.joined_at, true)`)
+    .where(
+      sql<boolean>`not exists (select from agent_sessions s where s.node_id = n.id and s.connected_at > ${token.created_at})`,
+    )
     .execute();
   const known = host.nodes.flatMap(
     ({ localName, chainId }) =>
@@ -171,6 +192,18 @@ async function register(tx: Db, token: EnrollmentTokenView, host: HostToEnroll, 
     },
     actor,
   );
+  await recordJoin(tx, token, host, nodeId, node);
+  return nodeId;
+}
+
+async function recordJoin(
+  tx: Db,
+  token: EnrollmentTokenView,
+  host: HostToEnroll,
+  nodeId: string,
+  node: NodeToEnroll,
+): Promise<void> {
+  const actor = actorOf(token);
   await tx
     .insertInto('node_enrollments')
     .values({
@@ -188,12 +221,21 @@ async function register(tx: Db, token: EnrollmentTokenView, host: HostToEnroll, 
       ),
     })
     .execute();
-  for (const component of node.components) {
-    if (component.version !== '' && component.checksum !== '')
-      await nameByDiscovery(tx, { nodeId, ...component }, actor);
-  }
+  await nameVersions(tx, nodeId, node.components, actor);
   await noteJoined(tx, nodeId, platformOf(host.platform));
   const data = { hostname: host.hostname, agent_version: host.agentVersion, ...host.platform };
   await appendEvent(tx, { kind: 'node_joined', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
-  return nodeId;
+}
+
+/** Records the versions that the host discovered. */
+export async function nameVersions(
+  tx: Db,
+  nodeId: string,
+  components: NodeToEnroll['components'],
+  actor: string,
+): Promise<void> {
+  for (const component of components) {
+    if (component.version !== '' && component.checksum !== '')
+      await nameByDiscovery(tx, { nodeId, ...component }, actor);
+  }
 }

@@ -65,7 +65,16 @@ export class EnrollmentRefusedError extends DomainError {
 
 /** @throws EnrollmentRefusedError naming the field */
 export function readEnrollRequest(message: EnrollRequest): HostToEnroll {
-  const parsed = request.safeParse(message);
+  return read(request, message);
+}
+
+/** @throws EnrollmentRefusedError naming the field */
+export function readComponents(components: unknown): NodeToEnroll['components'] {
+  return read(node.shape.components, components);
+}
+
+function read<Value>(schema: z.ZodType<Value>, message: unknown): Value {
+  const parsed = schema.safeParse(message);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.slice(0, 5).map(({ path, message }) => `${path.join('.')}: ${message}`);
   throw new EnrollmentRefusedError(`the request is invalid: ${problems.join('; ')}`);

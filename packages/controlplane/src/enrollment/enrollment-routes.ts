@@ -6,7 +6,7 @@ import {
   enrollmentTokenPageSchema,
   enrollmentTokenSchema,
 } from '@hoodcloud/contracts/http/enrollment';
-import { type NodeView, nodeSchema } from '@hoodcloud/contracts/http/nodes';
+import { type NodeView, nodeSchema, updateNodeSchema } from '@hoodcloud/contracts/http/nodes';
 import { controlRequestSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../db/database.ts';
@@ -16,15 +16,16 @@ import { notFound } from '../http/problem-error.ts';
 import { needs } from '../http/route-scope.ts';
 import { typedRoutes } from '../http/typed-routes.ts';
 import { findNode } from '../nodes/node-read-model.ts';
+import { updateNode } from '../nodes/update-node.ts';
 import { approveNode, type PrepareChain } from './enroll-host.ts';
 import { requireEndpoint } from './enrollment-endpoint.ts';
 import { createEnrollmentToken, listEnrollmentTokens, revokeEnrollmentToken } from './enrollment-tokens.ts';
 import { joinCommand } from './join-command.ts';
-import { removeNode } from './remove-node.ts';
+import { removeNode, requireIdle } from './remove-node.ts';
 
 const tags = ['nodes'];
 
-/** Routes for enrollment tokens, and for approving and removing nodes. */
+/** Routes for enrollment tokens, and for approving, updating and removing nodes. */
 export function enrollmentRoutes(db: Database, prepareChain: PrepareChain): (api: FastifyInstance) => void {
   return (api) => {
     const routes = typedRoutes(api);
@@ -127,6 +128,34 @@ export function enrollmentRoutes(db: Database, prepareChain: PrepareChain): (api
             const { params, body } = request;
             await approveNode(tx, prepareChain, params.id, { actor: actorOf(request), reason: body.reason });
             return nodeById(tx, params.id);
+          },
+        }),
+    );
+    routes.post(
+      '/nodes/:id/update',
+      {
+        ...needs('admin'),
+        schema: {
+          operationId: 'updateNode',
+          summary: 'Rename or relabel a node',
+          description:
+            'Changes the node’s name or labels. Its ID, credential and history stay. Fails with 409 if the name is ' +
+            'taken. Labels decide which nodes may be down together, so they cannot be changed while a rollout is ' +
+            'upgrading or has staged the node.',
+          ...change,
+          body: updateNodeSchema,
+        },
+      },
+      (request, reply) =>
+        mutate(db, {
+          request,
+          reply,
+          status: 200,
+          work: async (tx) => {
+            const { id, name } = await nodeById(tx, request.params.id);
+            await updateNode(tx, id, request.body, actorOf(request));
+            if (request.body.labels !== undefined) await requireIdle(tx, id, name, 'relabel');
+            return nodeById(tx, id);
           },
         }),
     );

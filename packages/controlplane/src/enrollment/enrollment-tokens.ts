@@ -9,6 +9,7 @@ import { appendEvent } from '../events/append-event.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
 import { hashAgentSecret } from '../nodes/agent-secret.ts';
+import { beginMove } from './move-node.ts';
 
 /** Tells an enrollment token from a node's own join token, and lets secret scanners find a leaked one. */
 export const ENROLLMENT_TOKEN_PREFIX = 'hcenroll_';
@@ -38,7 +39,9 @@ export async function createEnrollmentToken(
   request: CreateEnrollmentTokenRequest,
   actor: string,
 ): Promise<EnrollmentTokenView & { readonly token: string }> {
-  const { max_uses, requires_approval, labels, reason } = request;
+  const { labels, reason, move } = request;
+  const { max_uses, requires_approval } = move ? { max_uses: 1, requires_approval: false } : request;
+  if (move) await beginMove(tx, move.node_id, move.old_host_is_off, actor);
   const token = `${ENROLLMENT_TOKEN_PREFIX}${randomBytes(32).toString('base64url')}`;
   const row = await tx
     .insertInto('enrollment_tokens')
@@ -47,6 +50,7 @@ export async function createEnrollmentToken(
       max_uses,
       requires_approval,
       labels: json(labels),
+      moves_node_id: move?.node_id ?? null,
       created_by: actor,
       expires_at: sql<Date>`now() + make_interval(secs => ${request.expires_in_seconds})`,
     })
@@ -128,6 +132,7 @@ function viewOf(row: TokenRow): EnrollmentTokenView {
     max_uses: row.max_uses,
     labels: row.labels as Record<string, string>,
     requires_approval: row.requires_approval,
+    ...(row.moves_node_id !== null && { moves_node_id: row.moves_node_id }),
     created_by: row.created_by,
     created_at: timestamp(row.created_at),
     expires_at: timestamp(row.expires_at),

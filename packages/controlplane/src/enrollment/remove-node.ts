@@ -11,10 +11,10 @@ import { transitionNode } from '../nodes/node-transition.ts';
 
 /** Without a connection, the host could neither report the outcome nor be told to cancel a staged swap. */
 class NodeBusyError extends DomainError {
-  constructor(name: string, rolloutId: string) {
+  constructor(name: string, rolloutId: string, verb: string) {
     super(
       'node_busy',
-      `Rollout ${rolloutId} is upgrading or has staged ${name}. Wait for it, or cancel it, then remove the node.`,
+      `Rollout ${rolloutId} is upgrading or has staged ${name}. Wait for it, or cancel it, then ${verb} the node.`,
       { rollout_id: rolloutId },
     );
   }
@@ -37,8 +37,7 @@ export async function removeNode(
     .forNoKeyUpdate()
     .executeTakeFirst();
   if (!node) return;
-  const busyWith = await rolloutChanging(tx, nodeId);
-  if (busyWith !== undefined) throw new NodeBusyError(node.name, busyWith);
+  await requireIdle(tx, nodeId, node.name, 'remove');
   const change = { nodeId, actor, reason: reason('node_removed') };
   if (node.state !== 'terminated' && node.state !== 'failed') {
     if (node.state !== 'terminating') {
@@ -54,12 +53,13 @@ export async function removeNode(
   await appendEvent(tx, { kind: 'node_removed', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
 }
 
-async function rolloutChanging(tx: Db, nodeId: string): Promise<string | undefined> {
+/** @throws DomainError `node_busy` */
+export async function requireIdle(tx: Db, nodeId: string, name: string, verb: string): Promise<void> {
   const { rows } = await sql<{ id: string }>`
     select r.id from rollout_nodes n join rollouts r on r.id = n.rollout_id
      where n.node_id = ${nodeId}
        and (n.status in ('in_progress', 'validating')
             or (n.status = 'pending' and n.stage_state in ('staging', 'staged', 'armed')
                 and r.status = any(${[...ACTIVE_ROLLOUT_STATUSES]})))`.execute(tx);
-  return rows[0]?.id;
+  if (rows[0] !== undefined) throw new NodeBusyError(name, rows[0].id, verb);
 }

@@ -23,6 +23,9 @@ import {
   type JoinRequest,
   type JoinResponse,
   JoinResponseSchema,
+  type ReportNodeRequest,
+  type ReportNodeResponse,
+  ReportNodeResponseSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import { hostAndPort } from '../telemetry/status-server.ts';
@@ -33,7 +36,7 @@ import { peekOpening } from './downloads/first-bytes.ts';
 import type { GatewayParts } from './gateway-parts.ts';
 import { checkJoin } from './messages/message-checks.ts';
 import { type GatewayTls, ServerCertificates } from './server-certificates.ts';
-import type { Enroll } from './sessions/agent-enrollment.ts';
+import type { Enroll, ReportNode } from './sessions/agent-enrollment.ts';
 import { joinAgent } from './sessions/agent-join.ts';
 import { standingOf } from './sessions/agent-standing.ts';
 import { GatewayError } from './sessions/gateway-error.ts';
@@ -47,6 +50,7 @@ const LOOPBACK = /^(127\.|::ffff:127\.|::1$)/;
 /** What the port serves besides agents that have joined. */
 export interface Extras {
   readonly enroll: Enroll | null;
+  readonly reportNode: ReportNode | null;
   readonly downloads: DownloadServer | null;
   /** With TLS, also accept connections without it from this machine. */
   readonly plainLoopback: boolean;
@@ -89,7 +93,7 @@ export class GatewayServer {
     listen: string,
     tls: GatewayTls | null,
     connectsPerSecond: number,
-    { enroll, downloads, plainLoopback }: Extras,
+    { enroll, reportNode, downloads, plainLoopback }: Extras,
   ): Promise<GatewayServer> {
     const server = new Server({
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
@@ -114,6 +118,18 @@ export class GatewayServer {
       ...(enroll && {
         enroll: (call: ServerUnaryCall<EnrollRequest, EnrollResponse>, answer: sendUnaryData<EnrollResponse>) => {
           track(open, serveEnroll(parts, enroll, call, answer));
+        },
+      }),
+      ...(reportNode && {
+        reportNode: (
+          call: ServerUnaryCall<ReportNodeRequest, ReportNodeResponse>,
+          answer: sendUnaryData<ReportNodeResponse>,
+        ) => {
+          const served = reportNode(call.request).then(
+            (result) => answer(null, create(ReportNodeResponseSchema, result)),
+            (error: unknown) => answer(joinFailure(parts.log, call.getPeer(), error)),
+          );
+          track(open, served);
         },
       }),
       connect: (call: ServerDuplexStream<ConnectRequest, ConnectResponse>) => {

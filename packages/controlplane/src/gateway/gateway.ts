@@ -28,7 +28,7 @@ import { PreflightRelay } from './messages/preflight-relay.ts';
 import { QueryRelay } from './messages/query-relay.ts';
 import { sendSyncVerdicts } from './messages/sync-verdicts.ts';
 import type { GatewayTls } from './server-certificates.ts';
-import { enrollmentQueue } from './sessions/agent-enrollment.ts';
+import { enrollmentQueue, nodeReports } from './sessions/agent-enrollment.ts';
 import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './sessions/agent-stream.ts';
 import { FleetSize } from './sessions/fleet-size.ts';
 import { PRESENCE_INTERVAL_MS, presenceRenewal } from './sessions/gateway-presence.ts';
@@ -96,6 +96,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     enrollment && tls ? new DownloadServer({ db, log, folder: enrollment.agentDir, authority }, tls) : null;
   const server = await GatewayServer.listen(parts, options.listen, tls, options.connectsPerSecond ?? 250, {
     enroll: enrollment ? enrollmentQueue(db, enrollment.prepareChain) : null,
+    reportNode: enrollment ? nodeReports(db, enrollment.prepareChain) : null,
     downloads,
     plainLoopback: options.plainLoopback ?? false,
   });

@@ -25,7 +25,7 @@ interface NamedVersion {
   readonly version: string;
   readonly url: string | null;
   readonly checksum: string;
-  readonly source: 'manifest' | 'profile' | 'rollout';
+  readonly source: 'manifest' | 'profile' | 'rollout' | 'discovery';
   /** Member of the archive that has this checksum; null: the checksum is the running file's. */
   readonly member: string | null;
   readonly contents?: string | null;
@@ -98,24 +98,17 @@ export async function nameByOperator(
   return true;
 }
 
-/** Records the version that a new node's host found, for the checksum that it runs. */
+/** Records the version that a host found for the checksum that it runs, unless that checksum has a version. */
 export async function nameByDiscovery(
   db: Db,
   found: { readonly nodeId: string; readonly binaryName: string; readonly version: string; readonly checksum: string },
   actor: string,
 ): Promise<void> {
   const { nodeId, binaryName, version, checksum } = found;
-  await db
-    .insertInto('node_config_state')
-    .values({
-      node_id: nodeId,
-      binary_name: binaryName,
-      binary_version: version,
-      binary_checksum: checksum,
-      installed_checksum: checksum,
-      version_source: 'discovery',
-    })
-    .execute();
+  const component = { nodeId, binaryName, runningChecksum: checksum, installedChecksum: checksum };
+  const known = await stateOf(db, component);
+  if (known?.binary_version && known.installed_checksum === checksum) return;
+  await storeVersion(db, component, { version, checksum, url: null, member: null, source: 'discovery' });
   await appendNamed(db, found, version, 'discovery', actor);
 }
 
@@ -141,12 +134,13 @@ async function findVersion(
   db: Db,
   sources: VersionSources,
   chainProfileId: string,
-  { binaryName, runningChecksum }: RunningComponent,
+  { nodeId, binaryName, runningChecksum }: RunningComponent,
 ): Promise<NamedVersion | null> {
   return (
     (await fromProfile(sources, chainProfileId, binaryName, runningChecksum)) ??
     (await fromManifests(sources, chainProfileId, binaryName, runningChecksum)) ??
-    (await fromRollouts(db, chainProfileId, binaryName, runningChecksum))
+    (await fromRollouts(db, chainProfileId, binaryName, runningChecksum)) ??
+    (await fromEarlierState(db, nodeId, binaryName, runningChecksum))
   );
 }
 
@@ -231,6 +225,43 @@ async function fromRollouts(
   };
   const contents = row.target_artifact === null ? null : contentsOf(row.target_artifact as unknown as TargetArtifact);
   return { version: row.target_version, url, checksum: of, member, contents, source: 'rollout' };
+}
+
+/**
+ * Finds what the node ran before one of its upgrades, to which a rollback on the host returns. If discovery or an
+ * operator named that version, nothing else remembers it.
+ */
+async function fromEarlierState(
+  db: Db,
+  nodeId: string,
+  binaryName: string,
+  checksum: string,
+): Promise<NamedVersion | null> {
+  const row = await db
+    .selectFrom('rollout_nodes as n')
+    .innerJoin('rollouts as r', 'r.id', 'n.rollout_id')
+    .select([
+      'n.previous_version as version',
+      'n.previous_binary_url as url',
+      'n.previous_checksum as checksum',
+      'n.previous_artifact_member as member',
+      'n.previous_artifact_contents as contents',
+    ])
+    .where('n.node_id', '=', nodeId)
+    .where('r.binary_name', '=', binaryName)
+    .where('n.previous_installed_checksum', '=', checksum)
+    .where('n.previous_version', 'is not', null)
+    // The version is that of what ran, which is not the installed file if someone had replaced it.
+    .where((is) =>
+      is('n.previous_checksum', '=', checksum)
+        .or('n.previous_artifact_member', 'is not', null)
+        .or('n.previous_artifact_contents', 'is not', null),
+    )
+    .orderBy('r.created_at', 'desc')
+    .limit(1)
+    .executeTakeFirst();
+  if (!row?.version) return null;
+  return { ...row, version: row.version, checksum: row.checksum ?? checksum, source: 'rollout' };
 }
 
 async function storeVersion(db: Db, component: RunningComponent, named: NamedVersion | null): Promise<void> {

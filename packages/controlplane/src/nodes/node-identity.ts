@@ -15,7 +15,7 @@ export function redeemJoinToken(tx: Db, tokenHash: Buffer): Promise<{ node_id: s
 export async function noteJoined(tx: Db, nodeId: string, platform: string | null): Promise<void> {
   await tx
     .updateTable('nodes')
-    .set({ joined_at: sql<Date>`now()`, platform, updated_at: sql<Date>`now()` })
+    .set({ joined_at: sql<Date>`now()`, platform, moved_out_at: null, updated_at: sql<Date>`now()` })
     .where('id', '=', nodeId)
     .execute();
 }
@@ -33,6 +33,14 @@ export function admitNode(
     .where('removed_at', 'is', null)
     .returning(['chain_profile_id', 'node_type'])
     .executeTakeFirst();
+}
+
+export async function noteMovedOut(tx: Db, nodeId: string): Promise<void> {
+  await tx
+    .updateTable('nodes')
+    .set({ moved_out_at: sql<Date>`now()`, updated_at: sql<Date>`now()` })
+    .where('id', '=', nodeId)
+    .execute();
 }
 
 export async function noteRemoved(tx: Db, nodeId: string): Promise<void> {

@@ -133,6 +133,7 @@ function nodeView(
     quarantined_at: timestampOrNull(row.quarantined_at),
     pending_approval: row.pending_approval,
     observe_only: row.observe_only,
+    moved_out_at: timestampOrNull(row.moved_out_at),
     removed_at: timestampOrNull(row.removed_at),
     platform: row.platform,
     agent_version,
@@ -163,6 +164,7 @@ function componentView(row: ComponentRow, inMaintenance: boolean, now: Date): No
     other_instances: row.other_instances,
     health: APPLICATION_HEALTHS.find((known) => known === row.health) ?? 'unknown',
     checkpoints: row.checkpoints as CheckpointView[],
+    host_changes: inMaintenance ? [] : row.host_changes,
     health_error: row.health_error,
     drift: changing ? null : driftOf({ rolledOut, running, installed }),
   };

@@ -44,14 +44,19 @@ export interface NewNode extends CreateNodeRequest {
   readonly observe_only?: boolean;
 }
 
-/** Stores a node without checking its chain. A removed node gives up its name, and keeps it as a prefix. */
-export async function insertNode(db: Db, { reason, ...node }: NewNode, actor: string): Promise<string> {
+/** A removed node gives up its name, and keeps it as a prefix. */
+export async function releaseRemovedName(db: Db, name: string): Promise<void> {
   await db
     .updateTable('nodes')
     .set({ name: sql<string>`left(name, 83) || '.removed-' || left(id::text, 8)` })
-    .where('name', '=', node.name)
+    .where('name', '=', name)
     .where('removed_at', 'is not', null)
     .execute();
+}
+
+/** Stores a node without checking its chain. */
+export async function insertNode(db: Db, { reason, ...node }: NewNode, actor: string): Promise<string> {
+  await releaseRemovedName(db, node.name);
   const { id } = await db
     .insertInto('nodes')
     .values({ ...node, labels: json(node.labels), variables: json(node.variables) })

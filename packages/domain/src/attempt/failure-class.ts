@@ -56,6 +56,7 @@ const AGENT_ERROR_CLASSES = {
   package_refused: 'node',
   path_refused: 'node',
   probe_unmatched: 'node',
+  host_changed: 'node',
   release_exists: 'node',
   release_has_more: 'node',
   release_in_use: 'node',

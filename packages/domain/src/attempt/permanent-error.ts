@@ -26,6 +26,7 @@ const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'path_refused',
   'permission_denied',
   'probe_unmatched',
+  'host_changed',
   'registry_credentials',
   'registry_refused',
   'release_exists',

@@ -160,6 +160,7 @@ export interface EnrollmentTokensTable {
   created_at: Generated<Date>;
   expires_at: Date;
   revoked_at: Date | null;
+  moves_node_id: string | null;
 }
 
 export interface EventCursorsTable {
@@ -306,6 +307,7 @@ export interface NodeComponentsTable {
   health: string | null;
   local_keys: string[] | null;
   checkpoints: Generated<unknown>;
+  host_changes: Generated<string[]>;
 }
 
 export interface NodeConfigStateTable {
@@ -392,6 +394,7 @@ export interface NodesTable {
   reference_grew_at: Date | null;
   signing: unknown;
   signed_at: Date | null;
+  moved_out_at: Date | null;
   agent_version: string | null;
   agent_checksum: string | null;
 }

@@ -1,11 +1,12 @@
 import { status } from '@grpc/grpc-js';
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
-import type { EnrollRequest } from '@hoodcloud/contracts/wire/agent-v1';
+import type { EnrollRequest, ReportNodeRequest } from '@hoodcloud/contracts/wire/agent-v1';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import type { Database } from '../../db/database.ts';
 import { type EnrolledHost, enrollHost, type PrepareChain } from '../../enrollment/enroll-host.ts';
 import { readEnrollRequest } from '../../enrollment/enroll-request.ts';
 import { lockToken, TokenRefusedError } from '../../enrollment/enrollment-tokens.ts';
+import { applyHostReport, type ReportAnswer } from '../../enrollment/host-report.ts';
 import { JoinRefusedError } from './gateway-error.ts';
 
 /** @throws JoinRefusedError */
@@ -22,9 +23,20 @@ export function enrollmentQueue(db: Database, prepareChain: PrepareChain): Enrol
       last = turn.catch(() => undefined);
       return await turn;
     } catch (error) {
-      if (error instanceof TokenRefusedError) throw new JoinRefusedError(status.UNAUTHENTICATED, error.message);
-      if (!(error instanceof DomainError || error instanceof FileFormatError)) throw error;
-      throw new JoinRefusedError(status.FAILED_PRECONDITION, error.message);
+      return refuse(error);
     }
   };
+}
+
+/** @throws JoinRefusedError */
+export type ReportNode = (request: ReportNodeRequest) => Promise<ReportAnswer>;
+
+export function nodeReports(db: Database, prepareChain: PrepareChain): ReportNode {
+  return (request) => applyHostReport(db, prepareChain, request).catch(refuse);
+}
+
+function refuse(error: unknown): never {
+  if (error instanceof TokenRefusedError) throw new JoinRefusedError(status.UNAUTHENTICATED, error.message);
+  if (!(error instanceof DomainError || error instanceof FileFormatError)) throw error;
+  throw new JoinRefusedError(status.FAILED_PRECONDITION, error.message);
 }

@@ -413,6 +413,66 @@ export declare type EnrollResponse = Message<"hoodcloud.agent.v1.EnrollResponse"
 export declare const EnrollResponseSchema: GenMessage<EnrollResponse>;
 
 /**
+ * @generated from message hoodcloud.agent.v1.ReportNodeRequest
+ */
+export declare type ReportNodeRequest = Message<"hoodcloud.agent.v1.ReportNodeRequest"> & {
+  /**
+   * The node's own credential.
+   *
+   * @generated from field: string credential = 1;
+   */
+  credential: string;
+
+  /**
+   * @generated from field: hoodcloud.agent.v1.NodeDeparture departure = 2;
+   */
+  departure: NodeDeparture;
+
+  /**
+   * The components that are new or have changed, if the node stays.
+   *
+   * @generated from field: repeated hoodcloud.agent.v1.ComponentToEnroll components = 3;
+   */
+  components: ComponentToEnroll[];
+
+  /**
+   * One of them signs for a validator.
+   *
+   * @generated from field: bool validates = 4;
+   */
+  validates: boolean;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ReportNodeRequest.
+ * Use `create(ReportNodeRequestSchema)` to create a new message.
+ */
+export declare const ReportNodeRequestSchema: GenMessage<ReportNodeRequest>;
+
+/**
+ * @generated from message hoodcloud.agent.v1.ReportNodeResponse
+ */
+export declare type ReportNodeResponse = Message<"hoodcloud.agent.v1.ReportNodeResponse"> & {
+  /**
+   * @generated from field: string node_name = 1;
+   */
+  nodeName: string;
+
+  /**
+   * For the operator on the host.
+   *
+   * @generated from field: repeated string notes = 2;
+   */
+  notes: string[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.ReportNodeResponse.
+ * Use `create(ReportNodeResponseSchema)` to create a new message.
+ */
+export declare const ReportNodeResponseSchema: GenMessage<ReportNodeResponse>;
+
+/**
  * @generated from message hoodcloud.agent.v1.Platform
  */
 export declare type Platform = Message<"hoodcloud.agent.v1.Platform"> & {
@@ -1251,6 +1311,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: optional uint64 memory_bytes = 55;
    */
   memoryBytes?: bigint | undefined;
+
+  /**
+   * How the host differs from agent.yaml, as sentences. A node's first component also lists the host's new nodes.
+   *
+   * @generated from field: repeated string host_changes = 85;
+   */
+  hostChanges: string[];
 };
 
 /**
@@ -3320,6 +3387,35 @@ export enum NodeStanding {
 export declare const NodeStandingSchema: GenEnum<NodeStanding>;
 
 /**
+ * @generated from enum hoodcloud.agent.v1.NodeDeparture
+ */
+export enum NodeDeparture {
+  /**
+   * The node stays on its host.
+   *
+   * @generated from enum value: NODE_DEPARTURE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: NODE_DEPARTURE_REMOVED = 1;
+   */
+  REMOVED = 1,
+
+  /**
+   * It has stopped and cannot start here again, so another host may take it over.
+   *
+   * @generated from enum value: NODE_DEPARTURE_MOVED_OUT = 2;
+   */
+  MOVED_OUT = 2,
+}
+
+/**
+ * Describes the enum hoodcloud.agent.v1.NodeDeparture.
+ */
+export declare const NodeDepartureSchema: GenEnum<NodeDeparture>;
+
+/**
  * @generated from enum hoodcloud.agent.v1.RuntimeHealth
  */
 export enum RuntimeHealth {
@@ -3774,7 +3870,8 @@ export declare const AgentGatewayService: GenService<{
     output: typeof JoinResponseSchema;
   },
   /**
-   * Registers the nodes of a host with an enrollment token, all or none. It never changes an existing node.
+   * Registers the nodes of a host with an enrollment token, all or none. Only a token that was made to move a node
+   * changes an existing one.
    *
    * @generated from rpc hoodcloud.agent.v1.AgentGatewayService.Enroll
    */
@@ -3782,6 +3879,16 @@ export declare const AgentGatewayService: GenService<{
     methodKind: "unary";
     input: typeof EnrollRequestSchema;
     output: typeof EnrollResponseSchema;
+  },
+  /**
+   * Reports that a joined node has other components, or has left its host.
+   *
+   * @generated from rpc hoodcloud.agent.v1.AgentGatewayService.ReportNode
+   */
+  reportNode: {
+    methodKind: "unary";
+    input: typeof ReportNodeRequestSchema;
+    output: typeof ReportNodeResponseSchema;
   },
   /**
    * One stream per agent; a new one supersedes the old one. Metadata: `authorization: Bearer <credential>`.
