@@ -119,7 +119,8 @@ const embeddedStores: ImportRule = {
 const ADAPTER = /^packages\/agent\/src\/runtime\/(?:systemd|process|docker)\//;
 
 /** The folders that assemble the agent, read the runtime-specific fields of agent.yaml, or inspect the host itself. */
-const WIRING = /^packages\/agent\/src\/(?:app|bin|components|config|discovery|self-upgrade|local-cli\/doctor)\//;
+const WIRING =
+  /^packages\/agent\/src\/(?:app|bin|components|config|discovery|host-changes|self-upgrade|local-cli\/doctor)\//;
 
 const adaptersApart: ImportRule = {
   name: 'only the wiring imports adapters',

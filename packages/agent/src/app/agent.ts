@@ -20,6 +20,7 @@ import { AgentError } from '../errors/agent-error.ts';
 import { readGovernance } from '../governance/read-governance.ts';
 import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { bootId } from '../host/process-table.ts';
+import { canChange, differencesNow, type HostWatch } from '../host-changes/host-watch.ts';
 import { LocalRollback } from '../local-cli/rollback/local-rollback.ts';
 import { SocketServer } from '../local-cli/rollback/socket-server.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
@@ -51,6 +52,7 @@ export interface HostParts {
   /** The `host` label to ask for; empty for none. */
   readonly label: string;
   readonly shared: SharedByAdapters;
+  readonly watch: HostWatch;
   /** Of the agent's own binary; empty if it runs as a script. */
   readonly agentChecksum: string;
   /** The `state_dir` of the node that reports an upgrade of the agent itself. */
@@ -106,6 +108,7 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
       checkpoints: checkpointsFor(config, component),
       needsPreparing: mayPrepare(config, component),
       probes: new ComponentProbes(component),
+      ...(canChange(component) && { hostDifferences: () => differencesNow(config, component) }),
       // The agent has no height, so its own log would be searched for as long as it runs.
       ...(!isOwnComponent(component) && {
         haltNotice: haltNoticeReader({ ...node, binaryName: component.binary_name }),
@@ -190,7 +193,12 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     now: Date.now,
     requireOther: (binaryName) => selfUpgrade.requireOther(binaryName),
   });
-  const heartbeat = new Heartbeat({ components, configPathsOf: (name) => handler.configPathsOf(name), log });
+  const heartbeat = new Heartbeat({
+    components,
+    configPathsOf: (name) => handler.configPathsOf(name),
+    hostChangesOf: (name) => host.watch.textsFor(config, name),
+    log,
+  });
   rotation.onChange = () => heartbeat.hasten();
   const nonce = randomUUID();
   const observeOnly = config.observe === true;

@@ -7,6 +7,7 @@ import { hostLabel, nodeName, nodesOf } from '../config/host-nodes.ts';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { hashFile } from '../host/file-hash.ts';
 import { lockProcess } from '../host/process-lock.ts';
+import { HostWatch } from '../host-changes/host-watch.ts';
 import { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import { Handovers } from '../self-upgrade/handover.ts';
 import { upgradingNode } from '../self-upgrade/own-component.ts';
@@ -28,7 +29,9 @@ export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSi
     agentChecksum: isSea() ? await hashFile('/proc/self/exe') : '',
     upgradingNodeDir: ({ nodeDir }) => upgradingNode(config, nodeDir).state_dir,
     restartGate: isSea() ? new RestartGate(new Handovers(config.state_dir)) : null,
+    watch: new HostWatch(config, log),
   };
+  host.watch.start(signal);
   const [only] = nodes;
   if (only !== undefined && nodes.length === 1) return (await openNode(only, host, log))(signal);
   // Each node has its own lock too, but a local rollback may hold that one, so it is waited for.

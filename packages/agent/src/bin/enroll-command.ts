@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
-import { printable } from '@hoodcloud/domain/text/printable';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { addDiscoveryOptions, answersOf, type DiscoveryFlags } from '../discovery/discovery-options.ts';
+import { liveParts } from './host-commands.ts';
 
 interface EnrollFlags extends DiscoveryFlags {
   readonly config: string;
@@ -23,7 +23,7 @@ interface EnrollFlags extends DiscoveryFlags {
 
 const HELP = `
 The line from \`hoodctl join-command\` downloads the agent and runs this command; append flags to that line. An existing
-agent.yaml is kept, no node is restarted, and a second run changes nothing.
+agent.yaml is kept, no node is restarted, and a later run adds new nodes and applies changes as \`refresh\` does.
 
 Exit codes: 0 the host has joined; 1 refused or failed; 2 invalid arguments or configuration; 3 discovery is unsure or
 found no node, so nothing was changed.
@@ -52,20 +52,7 @@ export function addEnrollCommand(withConfig: (name: string, description: string)
       flags.tokenFile === '-' ? await text(process.stdin) : await readFile(flags.tokenFile, 'utf8')
     ).trim();
     const { enrollHost } = await import('../app/enroll/enroll-host.ts');
-    const { systemdAgentService } = await import('../app/enroll/agent-service.ts');
-    await enrollHost(
-      { ...flags, token, labels: flags.label ?? {} },
-      {
-        discover: async () => {
-          const { discoverHost } = await import('../discovery/discover-host.ts');
-          const { terminalAsk } = await import('../discovery/terminal-ask.ts');
-          const ask = flags.input ? terminalAsk() : undefined;
-          return discoverHost({ answers: answersOf(flags), ...(ask && { ask }) });
-        },
-        service: systemdAgentService(flags.installer),
-        say: (line) => console.log(printable(line)),
-      },
-    );
+    await enrollHost({ ...flags, token, labels: flags.label ?? {}, answers: answersOf(flags) }, await liveParts(flags));
   });
 }
 

@@ -6,6 +6,7 @@ import { AgentError, describeError, errnoOf } from '../errors/agent-error.ts';
 import { SUPERVISE } from '../runtime/process/supervisor-command.ts';
 import { addDiscoverCommand } from './discover-command.ts';
 import { addEnrollCommand } from './enroll-command.ts';
+import { addHostCommands } from './host-commands.ts';
 import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';
 import { addLocalCommands } from './local-commands.ts';
 
@@ -66,6 +67,7 @@ const withNode = (name: string, description: string) =>
   );
 
 addEnrollCommand(withConfig);
+addHostCommands(withConfig, withNode);
 
 withNode('join', 'exchange a one-time token for the credential of this host')
   .requiredOption('-t, --token <token>', 'a one-time token from `hoodctl node join-token`')

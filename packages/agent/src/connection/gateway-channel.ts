@@ -4,7 +4,14 @@ import { type ChannelCredentials, type ChannelOptions, Client, credentials, type
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
 import type { EnrollRequest, EnrollResponse, JoinResponse, NodeStanding } from '@hoodcloud/contracts/wire/agent-v1';
-import { EnrollRequestSchema, IdentifyRequestSchema, JoinRequestSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  EnrollRequestSchema,
+  IdentifyRequestSchema,
+  JoinRequestSchema,
+  type ReportNodeRequest,
+  ReportNodeRequestSchema,
+  type ReportNodeResponse,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
 import type { ControlPlaneConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
@@ -86,6 +93,21 @@ export function enroll(
   return call(controlPlane, agentGatewayService.enroll, request, ENROLL_TIMEOUT_MS);
 }
 
+export type NodeReport = Partial<Pick<ReportNodeRequest, 'departure' | 'components' | 'validates'>>;
+
+/**
+ * Reports that a node has other components, or has left this host.
+ * @throws AgentError `join_refused` | `gateway_unreachable`
+ */
+export function reportNode(
+  controlPlane: ControlPlaneConfig,
+  credential: string,
+  report: NodeReport,
+): Promise<ReportNodeResponse> {
+  const request = create(ReportNodeRequestSchema, { ...report, credential });
+  return call(controlPlane, agentGatewayService.reportNode, request, ENROLL_TIMEOUT_MS);
+}
+
 function thisHost() {
   return { hostname: hostname(), agentVersion: AGENT_VERSION, platform: platform() };
 }
@@ -108,7 +130,10 @@ async function call<Request, Response>(
       const deadline = Date.now() + timeoutMs;
       client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, { deadline }, (error, response) => {
         if (error === null && response !== undefined) resolve(response);
-        else reject(joinError(controlPlane, error));
+        else
+          reject(
+            joinError(controlPlane, error, path === agentGatewayService.reportNode.path ? 'change' : 'join token'),
+          );
       });
     });
   } finally {
@@ -123,12 +148,12 @@ export function plainReason(message: string): string {
     .replace(/^No connection established\. Last error: (?:Error: )?(.*?)\. Resolution note:.*$/s, '$1');
 }
 
-function joinError({ address }: ControlPlaneConfig, error: ServiceError | null): AgentError {
+function joinError({ address }: ControlPlaneConfig, error: ServiceError | null, refused: string): AgentError {
   const details = plainReason(error?.details ?? 'empty response');
   const options = error === null ? undefined : { cause: error };
   // UNAVAILABLE and DEADLINE_EXCEEDED mean that the gateway did not respond. Any other code is its response.
   if (error?.code === 14 || error?.code === 4) {
     return new AgentError('gateway_unreachable', `the gateway ${address} can't be reached: ${details}`, options);
   }
-  return new AgentError('join_refused', `the gateway ${address} refused the join token: ${details}`, options);
+  return new AgentError('join_refused', `the gateway ${address} refused the ${refused}: ${details}`, options);
 }

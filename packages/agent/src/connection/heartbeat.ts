@@ -17,6 +17,7 @@ const EXIT_POLL_MS = 1_000;
 export interface HeartbeatOptions {
   readonly components: readonly ReportedComponent[];
   readonly configPathsOf: (binaryName: string) => readonly string[];
+  readonly hostChangesOf?: (binaryName: string) => string[];
   readonly log: Logger;
 }
 
@@ -94,15 +95,16 @@ export class Heartbeat {
 
   async #report(component: ReportedComponent): Promise<MessageInitShape<typeof ComponentReportSchema>> {
     const { binaryName } = component;
+    const hostChanges = this.#options.hostChangesOf?.(binaryName) ?? [];
     try {
       const configPaths = this.#options.configPathsOf(binaryName);
       const lastHeight = this.#lastHeights.get(binaryName) ?? null;
       const { report, height } = await reportOn(component, configPaths, lastHeight, this.#wanted.get(binaryName));
       this.#lastHeights.set(binaryName, height);
-      return report;
+      return { ...report, hostChanges };
     } catch (error) {
       this.#options.log.warn({ err: error, component: binaryName }, 'could not read the status of a component');
-      return reportOnTrouble(component, error);
+      return { ...reportOnTrouble(component, error), hostChanges };
     }
   }
 }

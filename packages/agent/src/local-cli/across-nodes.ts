@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { nodeName, nodesOf, selectNode, selectNodes } from '../config/host-nodes.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { checkHostChanges } from './doctor/check-host-changes.ts';
 import { examineHost } from './doctor/doctor.ts';
 import type { Finding } from './doctor/finding.ts';
 import { componentNamed } from './rollback/rollback-command.ts';
@@ -34,6 +35,10 @@ export async function hostStatus(config: AgentConfig, node?: string): Promise<{ 
 }
 
 export async function hostFindings(config: AgentConfig, node?: string): Promise<Finding[]> {
+  return [...(await nodeFindings(config, node)), ...(await checkHostChanges(config, node))];
+}
+
+async function nodeFindings(config: AgentConfig, node?: string): Promise<Finding[]> {
   const nodes = selectNodes(config, node);
   const found = await Promise.all(nodes.map(examineHost));
   if (nodesOf(config).length === 1) return found.flat();

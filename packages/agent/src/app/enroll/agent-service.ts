@@ -8,7 +8,10 @@ const TIMEOUT_MS = 600_000;
 export interface AgentService {
   /** Does nothing if the agent is installed already. */
   install(): Promise<void>;
-  isRunning(): Promise<boolean>;
+  /** @param sinceMs a time since the epoch; an agent that started before it does not count */
+  isRunning(sinceMs?: number): Promise<boolean>;
+  /** Stops and disables the agent. */
+  stop(): Promise<void>;
   /** Enables the agent and starts it again. Nodes keep running. */
   restart(): Promise<void>;
 }
@@ -19,7 +22,18 @@ export function systemdAgentService(installer: string | undefined): AgentService
     install: async () => {
       if (installer !== undefined) await must('the agent could not be installed', 'sh', installer);
     },
-    isRunning: async () => (await run('systemctl', 'is-active', '--quiet', AGENT_UNIT)).code === 0,
+    isRunning: async (sinceMs = 0) => {
+      const { output } = await run(
+        'systemctl',
+        'show',
+        '-p',
+        'ActiveState,ExecMainStartTimestampMonotonic',
+        AGENT_UNIT,
+      );
+      const ageMs = Number(process.hrtime.bigint()) / 1e6 - Number(/Monotonic=(\d+)/.exec(output)?.[1]) / 1e3;
+      return /^ActiveState=active$/m.test(output) && Date.now() - ageMs >= sinceMs;
+    },
+    stop: () => must('the agent could not be stopped', 'systemctl', 'disable', '--quiet', '--now', AGENT_UNIT),
     restart: async () => {
       const failure = 'the host has joined, but the agent could not be started';
       // The installer has enabled them, unless it was interrupted.

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
 import type { DiscoveredNode, Discovery } from '../../discovery/rules/findings.ts';
 import { storeCredential } from '../../state/agent-credential.ts';
+import { recordedHost } from '../../testing/recorded-host.ts';
 import { type EnrollOptions, enrollHost } from './enroll-host.ts';
 
 /** A gateway that does not answer. */
@@ -41,6 +42,7 @@ async function run(discovery: Partial<Discovery>, options: Partial<EnrollOptions
     { ...paths, gateway: GATEWAY, token: 't', name: 'box', labels: {}, observe: false, dryRun: false, ...options },
     {
       discover: async () => ({ nodes: [], questions: [], notes: [], ...discovery }),
+      readHost: async () => ({ facts: recordedHost({ services: [] }), missing: new Set(), isClosed: async () => true }),
       service: {
         install: async () => void done.push('install'),
         isRunning: async () => true,

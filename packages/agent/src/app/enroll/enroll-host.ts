@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import { type AgentConfig, parseAgentConfig } from '../../config/agent-config.ts';
 import { nodesOf } from '../../config/host-nodes.ts';
 import { enroll } from '../../connection/gateway-channel.ts';
@@ -12,20 +11,14 @@ import type { Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { removeDurably } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { formerNodeId, loadCredential } from '../../state/agent-credential.ts';
+import { loadCredential } from '../../state/agent-credential.ts';
 import { becomeMember } from '../membership.ts';
-import { mayPrepare } from '../observe-mode.ts';
-import type { AgentService } from './agent-service.ts';
 import { authorityFile, existingConfig, writeHostFile } from './host-files.ts';
-import { type NamingFlags, type PlannedNode, planNode } from './nodes-to-enroll.ts';
+import { type NamingFlags, type PlannedNode, planNode, prepared } from './nodes-to-enroll.ts';
 import { reconnectHost } from './reconnect-host.ts';
+import { type RefreshOptions, type RefreshParts, refreshHost, skipTheRest, UNCHANGED } from './refresh-host.ts';
 
-/** The Ansible role looks for this line. */
-const UNCHANGED = 'Nothing changed.';
-
-export interface EnrollOptions extends NamingFlags {
-  /** Path of agent.yaml. */
-  readonly config: string;
+export interface EnrollOptions extends RefreshOptions {
   readonly stateDir: string;
   readonly gateway: string;
   readonly token: string;
@@ -35,16 +28,11 @@ export interface EnrollOptions extends NamingFlags {
   readonly keyFile?: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
   readonly observe: boolean;
-  readonly dryRun: boolean;
   /** Changes only the address and CA, on behalf of an installed agent that cannot. */
   readonly reconnectOnly?: boolean | undefined;
 }
 
-export interface EnrollParts {
-  readonly discover: () => Promise<Discovery>;
-  readonly service: AgentService;
-  readonly say: (line: string) => void;
-}
+export type EnrollParts = Omit<RefreshParts, 'register'>;
 
 /**
  * Discovers the host's nodes, writes agent.yaml unless it exists, installs the agent and registers the nodes that have
@@ -63,9 +51,9 @@ async function enrollNodes(options: EnrollOptions, parts: EnrollParts): Promise<
   const authority = options.caFile === undefined ? null : await readFile(options.caFile, 'utf8');
   const existing = await existingConfig(options.config);
   if (existing !== null && (await hasJoined(existing, say))) {
-    if (options.dryRun || (await service.isRunning())) return say(UNCHANGED);
-    await service.restart();
-    return say('Started the agent.');
+    const withToken: RefreshParts = { ...parts, register: (config, nodes) => register(config, nodes, options, say) };
+    if (!(await refreshHost(options, withToken))) say(UNCHANGED);
+    return;
   }
   const discovery = await parts.discover();
   say(describeDiscovery(discovery).trimEnd());
@@ -85,6 +73,7 @@ async function enrollNodes(options: EnrollOptions, parts: EnrollParts): Promise<
     say(`Wrote ${options.config}.`);
   }
   await register(config, planned, options, say);
+  await skipTheRest(config, options, parts);
   await service.restart();
   if (config.observe !== true) return;
   say(
@@ -158,21 +147,4 @@ async function register(
   }
   await removeDurably(keyFile);
   for (const note of answer.notes) say(note);
-}
-
-/** Prepares a node before the token is used, and adds the checksums that its discovered versions belong to. */
-async function prepared({ config, request }: PlannedNode): Promise<PlannedNode['request']> {
-  const shared = sharedByAdapters();
-  const checksums = new Map<string, string>();
-  for (const component of config.components) {
-    const adapter = adapterFor(config, component, shared);
-    if (mayPrepare(config, component)) await adapter.prepare();
-    const { runningChecksum, installedChecksum } = await adapter.status();
-    // Discovery may have asked either file for its version, so it counts only if they are the same.
-    if (installedChecksum !== null && (runningChecksum ?? installedChecksum) === installedChecksum) {
-      checksums.set(component.binary_name, installedChecksum);
-    }
-  }
-  const components = request.components.map((one) => ({ ...one, checksum: checksums.get(one.binaryName) ?? '' }));
-  return { ...request, components, formerNodeId: await formerNodeId(config.state_dir) };
 }

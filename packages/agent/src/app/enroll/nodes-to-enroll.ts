@@ -1,10 +1,13 @@
 import { create } from '@bufbuild/protobuf';
 import { ArtifactKind, type NodeToEnroll, NodeToEnrollSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../../config/agent-config.ts';
 import { nodeName } from '../../config/host-nodes.ts';
 import type { ComponentEntry, DiscoveredNode, Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { isOwnComponent } from '../../self-upgrade/own-component.ts';
+import { formerNodeId } from '../../state/agent-credential.ts';
+import { mayPrepare } from '../observe-mode.ts';
 
 export interface NamingFlags {
   /** The name to register. Default: the host name. */
@@ -72,4 +75,21 @@ export function planNode(
 function registrable(hostname: string): string {
   const [first = ''] = hostname.split('.');
   return first.replace(/[^A-Za-z0-9_-]/g, '-').replace(/^[_-]+/, '') || 'node';
+}
+
+/** Prepares a node before the token is used, and adds the checksums that its discovered versions belong to. */
+export async function prepared({ config, request }: PlannedNode): Promise<PlannedNode['request']> {
+  const shared = sharedByAdapters();
+  const checksums = new Map<string, string>();
+  for (const component of config.components) {
+    const adapter = adapterFor(config, component, shared);
+    if (mayPrepare(config, component)) await adapter.prepare();
+    const { runningChecksum, installedChecksum } = await adapter.status();
+    // Discovery may have asked either file for its version, so it counts only if they are the same.
+    if (installedChecksum !== null && (runningChecksum ?? installedChecksum) === installedChecksum) {
+      checksums.set(component.binary_name, installedChecksum);
+    }
+  }
+  const components = request.components.map((one) => ({ ...one, checksum: checksums.get(one.binaryName) ?? '' }));
+  return { ...request, components, formerNodeId: await formerNodeId(config.state_dir) };
 }

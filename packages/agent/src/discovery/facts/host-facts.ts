@@ -74,6 +74,8 @@ export interface Service {
   readonly account: Account;
   /** It runs, has crashed, or starts at boot. */
   readonly isInUse: boolean;
+  /** Its unit file was edited after systemd had read it. */
+  readonly needsReload?: boolean;
   /** It came with the operating system or a package. */
   readonly isPackaged: boolean;
   /** Why the agent could not upgrade a node in it, with the fix; it continues a sentence about the service. */

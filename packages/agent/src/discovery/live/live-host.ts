@@ -14,17 +14,20 @@ import { readUnits } from './read-units.ts';
 const QUERY_TIMEOUT_MS = 10_000;
 const VERSION_TIMEOUT_MS = 20_000;
 
-/** Takes one reading of this host. Each file, endpoint and binary is consulted once, however often the rules run. */
-export async function readLiveHost(): Promise<HostFacts> {
+/**
+ * Takes one reading of this host. Each file, endpoint and binary is consulted once, however often the rules run.
+ * @param only the services of interest; the processes of the others may then be listed without their service
+ */
+export async function readLiveHost(only?: readonly string[]): Promise<HostFacts> {
   const gaps: string[] = [];
   if (process.getuid?.() !== 0) gaps.push("Other users' processes and files were not examined: run this as root.");
   const processes = await readProcesses();
-  const containers = await readContainers(processes, gaps);
+  const containers = only?.every((name) => name.endsWith('.service')) ? [] : await readContainers(processes, gaps);
   const outside = (services: readonly Service[]): HostProcess[] => {
     const taken = new Set(services.flatMap((service) => service.processes.map(({ pid }) => pid)));
     return processes.filter(({ pid }) => !taken.has(pid));
   };
-  const services = [...(await readUnits(outside(containers), gaps)), ...containers];
+  const services = [...(await readUnits(outside(containers), gaps, only)), ...containers];
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return {
     services: [...services, ...outside(services).map(looseProcess)],

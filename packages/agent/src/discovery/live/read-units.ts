@@ -15,7 +15,7 @@ const TIMEOUT_MS = 60_000;
 const PROPERTIES = [
   ...['Id', 'LoadState', 'ActiveState', 'UnitFileState', 'FragmentPath', 'ControlGroup', 'Type', 'Transient'],
   ...['RemainAfterExit', 'ExecStart', 'Environment', 'EnvironmentFiles', 'WorkingDirectory', 'RootDirectory'],
-  ...['User', 'DynamicUser'],
+  ...['User', 'DynamicUser', 'NeedDaemonReload'],
 ];
 const ROOT: Account = { uid: 0, gid: 0, home: '/root' };
 const NOBODY: Account = { uid: 65_534, gid: 65_534, home: '/' };
@@ -24,15 +24,19 @@ const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 const NOT_A_SERVICE = /@\.service$|^user@\d+\.service$/;
 
 /** The services of the system and of each user whose service manager runs. Adds to `gaps` what cannot be read. */
-export async function readUnits(processes: readonly HostProcess[], gaps: string[]): Promise<Service[]> {
+export async function readUnits(
+  processes: readonly HostProcess[],
+  gaps: string[],
+  only?: readonly string[],
+): Promise<Service[]> {
   if (!existsSync('/run/systemd/system')) return [];
   const system = new Systemctl();
-  const services = await unitsOf(system, processes);
+  const services = await unitsOf(system, processes, only);
   for (const uid of (await namesInFolder('/run/user')).filter((name) =>
     existsSync(`/run/user/${name}/systemd/private`),
   )) {
     try {
-      services.push(...(await unitsOf(system.forUser(uid), processes)));
+      services.push(...(await unitsOf(system.forUser(uid), processes, only)));
     } catch (error) {
       gaps.push(`The units of user ${uid} were not examined: ${describeError(error).message}`);
     }
@@ -40,7 +44,11 @@ export async function readUnits(processes: readonly HostProcess[], gaps: string[
   return services;
 }
 
-async function unitsOf(systemctl: Systemctl, processes: readonly HostProcess[]): Promise<Service[]> {
+async function unitsOf(
+  systemctl: Systemctl,
+  processes: readonly HostProcess[],
+  only?: readonly string[],
+): Promise<Service[]> {
   const run = async (...args: string[]): Promise<string> => {
     const { code, stdout, stderr } = await systemctl.call(
       'systemctl',
@@ -50,10 +58,13 @@ async function unitsOf(systemctl: Systemctl, processes: readonly HostProcess[]):
     if (code !== 0) throw new AgentError('systemd_unreachable', `systemctl ${args[0]} failed: ${stderr.trim()}`);
     return stdout;
   };
-  const loaded = await run('list-units', '--all', '--type=service', '--plain', '--no-legend', '--full');
+  const loaded = only ? '' : await run('list-units', '--all', '--type=service', '--plain', '--no-legend', '--full');
   // systemd forgets a unit that is stopped and disabled. Those that an operator wrote may still be nodes.
   const folders = systemctl.scope.unitFolders.filter((folder) => !/^\/(usr\/lib|run)\//.test(folder));
-  const written = (await Promise.all(folders.map(namesInFolder))).flat();
+  const prefix = systemctl.scope.user ? `${systemctl.scope.user.name}/` : '';
+  const written =
+    only?.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length)) ??
+    (await Promise.all(folders.map(namesInFolder))).flat();
   const names = [...new Set([...(loaded.match(/\S+\.service(?= )/g) ?? []), ...written])].filter(
     (name) => /^[\w:.\\-]+(@[\w:.@\\-]+)?\.service$/.test(name) && !NOT_A_SERVICE.test(name),
   );
@@ -103,6 +114,7 @@ async function serviceOf(
     command: argv === null || (isOneshot && !isActive) ? null : { argv, env, cwd },
     account,
     isInUse: isActive || value('UnitFileState').startsWith('enabled'),
+    needsReload: value('NeedDaemonReload') === 'yes',
     isPackaged: /^\/(usr\/)?lib\/|^\/run\/systemd\/generator/.test(value('FragmentPath')),
     obstacle: obstacleOf(value, manager),
     root: value('RootDirectory') || '/',

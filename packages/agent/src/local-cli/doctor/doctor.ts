@@ -5,6 +5,7 @@ import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { checkBackups } from './check-backups.ts';
 import { checkClock } from './check-clock.ts';
 import { checkComponents } from './check-components.ts';
+import { checkEndpoints } from './check-endpoints.ts';
 import { checkGateway } from './check-gateway.ts';
 import { checkLeftovers } from './check-leftovers.ts';
 import { checkMembership } from './check-membership.ts';
@@ -15,6 +16,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   membership: checkMembership,
   gateway: checkGateway,
   components: checkComponents,
+  endpoints: checkEndpoints,
   backups: checkBackups,
   leftovers: checkLeftovers,
   rivals: checkRivals,

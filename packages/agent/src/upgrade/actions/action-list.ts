@@ -3,6 +3,7 @@ import type { UpgradeAction } from '../executor/action.ts';
 import { acquireArtifact } from './acquire-artifact.ts';
 import { backupState } from './backup-state.ts';
 import { dutyQuestion } from './duty-question.ts';
+import { withHostCheck } from './host-check.ts';
 import { installArtifact } from './install-artifact.ts';
 import { withProbeCheck } from './probe-check.ts';
 import { reloadDaemon } from './reload-daemon.ts';
@@ -14,7 +15,7 @@ import { writeConfigs } from './write-configs.ts';
 
 /** The eight primitives in their order; the same for every chain and every runtime (spec "Action Primitives"). */
 export const UPGRADE_ACTIONS: readonly UpgradeAction[] = [
-  withProbeCheck(backupState),
+  withHostCheck(withProbeCheck(backupState)),
   acquireArtifact,
   verifyArtifact,
   stopNode,

@@ -142,6 +142,8 @@ export async function paramsOfAttempt(
   return {
     runtime: component.runtime,
     probes: component.probes,
+    hostDifferences: component.hostDifferences,
+    takesCheckpoint: request.checkpoint !== null && request.checkpoint.mode !== 'off',
     healthProbes: request.healthProbes ?? undefined,
     artifact: artifactFor(request.artifact, record.cosmovisor),
     configFiles: request.configFiles.map(({ restoreAttemptId, ...file }) => ({

@@ -57,6 +57,8 @@ export interface ActionParams {
   readonly driftPolicy: 'fail' | 'overwrite';
   readonly driftReporting: DriftReporting;
   readonly probes?: ComponentProbes | undefined;
+  readonly hostDifferences?: (() => Promise<readonly HostDifference[]>) | undefined;
+  readonly takesCheckpoint?: boolean;
   /** What the health check will need; absent for a rollback. */
   readonly healthProbes?: HealthProbes | undefined;
   /** The swap at a fork, as opposed to its staging or plan. */
@@ -84,6 +86,13 @@ export interface ActionParams {
   readonly onProgress: (progressPct: number, note: string) => void;
   /** Adds a fact about the undo to the attempt's error message. */
   readonly noteUndo?: (note: string) => void;
+}
+
+/** One way in which the component's service contradicts agent.yaml. */
+export interface HostDifference {
+  readonly text: string;
+  /** What cannot work meanwhile. `probe`: the same as `health`, unless the node is only slow to open its port. */
+  readonly breaks?: 'install' | 'health' | 'probe' | 'checkpoint' | undefined;
 }
 
 export interface ConfigFileToWrite {

@@ -1,6 +1,7 @@
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
+import type { ActionParams } from './action.ts';
 
 /** One component of the node as the agent's own configuration has it, with the adapter for its runtime. */
 export interface Component {
@@ -14,4 +15,6 @@ export interface Component {
   readonly backupHome?: string | undefined;
   /** Absent where nothing reads the node, as in a local rollback. */
   readonly probes?: ComponentProbes;
+  /** Compares its service with agent.yaml; absent where they cannot differ. */
+  readonly hostDifferences?: ActionParams['hostDifferences'];
 }
