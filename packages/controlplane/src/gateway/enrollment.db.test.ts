@@ -13,10 +13,17 @@ import type {
 } from '@hoodcloud/contracts/http/enrollment';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import { EnrollRequestSchema, type EnrollResponse, type NodeToEnrollSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  EnrollRequestSchema,
+  type EnrollResponse,
+  NodeDeparture,
+  type NodeToEnrollSchema,
+  ReportNodeRequestSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { chainsFromPresets } from '../enrollment/chain-from-presets.ts';
+import { applyHostReport } from '../enrollment/host-report.ts';
 import { ChainFiles } from '../manifests/chain-files.ts';
 import { TestAuthority } from '../testing/gateway/certificates.ts';
 import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
@@ -277,5 +284,72 @@ describe('nodes', () => {
     expect([await listed(''), await listed('&state=terminated')]).toEqual([[], [nodeId]]);
     expect((await enroll(await newToken(), { nodes })).nodes[0]?.nodeName).toBe('leaver');
     expect((await api.call<Page<unknown>>('GET', `/nodes/${nodeId}/upgrades`)).body.items).toHaveLength(1);
+  });
+});
+
+describe('a node that has joined', () => {
+  async function joined(fields: Parameters<typeof node>[0] = {}) {
+    const { nodes } = await enroll(await newToken(), { labels: { zone: 'a', host: 'old' }, nodes: [node(fields)] });
+    const { nodeId = '', nodeName = '', credential = '' } = nodes[0] ?? {};
+    return {
+      nodeId,
+      nodeName,
+      credential,
+      update: (body: object) => api.call('POST', `/nodes/${nodeId}/update`, body),
+      move: (old_host_is_off = false) => newToken({ move: { node_id: nodeId, old_host_is_off } }),
+      report: (fields: object) =>
+        applyHostReport(
+          api.database.db,
+          chainsFromPresets(chains),
+          create(ReportNodeRequestSchema, { credential, ...fields }),
+        ),
+    };
+  }
+
+  it('can be renamed and relabelled, but not to a name that is taken or invalid', async () => {
+    const [one, other] = [await joined(), await joined()];
+    expect(await one.update({ name: other.nodeName, labels: { rack: '1' } })).toMatchObject({ status: 409 });
+    expect((await one.update({ name: 'a b' })).status).toBeGreaterThanOrEqual(400);
+    await other.report({ departure: NodeDeparture.REMOVED });
+    expect(await other.update({ name: 'back' })).toMatchObject({ status: 409, body: { code: 'node_removed' } });
+    await one.update({ name: other.nodeName, labels: { zone: 'b', host: null } });
+    const { name, labels } = await nodeAt(one.nodeId);
+    expect([name, labels]).toEqual([other.nodeName, { zone: 'b' }]);
+  });
+
+  it('becomes a validator when its host adds a component that signs', async () => {
+    const { nodeId, report } = await joined({ chainId: 'gains-validator' });
+    const change = { components: node().components, validates: true };
+    await expect(report({ ...change, credential: 'another' })).rejects.toThrow('credential is unknown');
+    await report(change);
+    expect((await nodeAt(nodeId)).node_type).toBe('validator');
+  });
+
+  it('moves to one other host, and only after its old host has stopped it', async () => {
+    const { nodeId, nodeName, credential, move, report } = await joined();
+    await api.database.db
+      .updateTable('nodes')
+      .set({ last_heartbeat_at: new Date() })
+      .where('id', '=', nodeId)
+      .execute();
+    expect([await move(), await move(true)]).toMatchObject([{ code: 'node_may_run' }, { code: 'node_may_run' }]);
+    await report({ departure: NodeDeparture.MOVED_OUT });
+    const [earlier, token] = [await move(), await move()];
+    expect(await refusalOf(credential)).toContain('revoked');
+    await expect(enroll(earlier)).rejects.toThrow('was revoked');
+    await expect(enroll(token, { nodes: [node({ chainId: 'other' })] })).rejects.toThrow(`this line moves ${nodeName}`);
+    const request = { retryKey: 'm'.repeat(32) };
+    expect((await enroll(token, request)).nodes).toMatchObject([{ nodeId, nodeName }]);
+    expect((await enroll(token, request)).nodes).toMatchObject([{ nodeId, nodeName }]);
+    await expect(enroll(token)).rejects.toThrow('exhausted');
+    await report({ departure: NodeDeparture.REMOVED });
+    const { labels, moved_out_at, removed_at } = await nodeAt(nodeId);
+    expect([labels, moved_out_at, removed_at]).toEqual([{ zone: 'a' }, null, null]);
+  });
+
+  it("leaves a silent host only on the operator's word", async () => {
+    const { nodeId, move } = await joined();
+    expect(await move()).toMatchObject({ code: 'node_may_run', detail: expect.stringContaining('--old-host-is-off') });
+    expect((await enroll(await move(true))).nodes).toMatchObject([{ nodeId }]);
   });
 });

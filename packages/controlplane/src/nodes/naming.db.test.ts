@@ -67,6 +67,17 @@ function stored() {
 }
 
 describe('nameRunningComponent', () => {
+  it.each([
+    ['finds the version again to which a local rollback returns', STRANGE, 'v0.9.0'],
+    ['does not give that version to a file that was installed but did not run', OLD, null],
+  ])('%s', async (_, ran, version) => {
+    const rolloutId = await insertRollout(database.db, { binary_name: 'cometbft', status: 'completed' });
+    const before = { previous_version: 'v0.9.0', previous_checksum: ran, previous_installed_checksum: STRANGE };
+    await insertRolloutNode(database.db, rolloutId, nodeId, before);
+    expect(await name(NEW)).toBe('v2.0.0');
+    expect(await name(STRANGE)).toBe(version);
+  });
+
   it('identifies a version from the profile, with its URL for rollback', async () => {
     expect(await name(OLD)).toBe('v1.0.0');
     expect(await stored()).toEqual({

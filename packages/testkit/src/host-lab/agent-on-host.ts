@@ -37,15 +37,20 @@ export function agentBundle(): Promise<Buffer> {
   return bundledProgram('agent');
 }
 
+/** Writes the bundled agent and its unit, and starts nothing. */
+export async function placeAgent(host: Host): Promise<void> {
+  await host.writeFile(AGENT_ON_HOST.program, await agentBundle());
+  await host.writeFile(`/etc/systemd/system/${AGENT_ON_HOST.unit}`, UNIT_FILE);
+}
+
 /**
  * Installs the bundled agent as an enabled unit, joins the control plane by a one-time token and starts it.
  * @param config the agent's own file, YAML
  */
 export async function installAgent(host: Host, config: string, joinToken: string): Promise<void> {
   const { unit, program, stateDir } = AGENT_ON_HOST;
-  await host.writeFile(program, await agentBundle());
+  await placeAgent(host);
   await host.writeFile(AGENT_ON_HOST.config, config);
-  await host.writeFile(`/etc/systemd/system/${unit}`, UNIT_FILE);
   await host.must('mkdir', '-p', stateDir);
   await host.must('node', program, 'join', '--token', joinToken);
   await host.sh(`systemctl daemon-reload; systemctl enable -q --now ${unit}`);

@@ -1,0 +1,22 @@
+import { create } from '@bufbuild/protobuf';
+import { HealthProbesSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { expect, it } from 'vitest';
+import type { HostDifference } from '../executor/action.ts';
+import { checkHost } from './host-check.ts';
+
+const healthProbes = create(HealthProbesSchema, { requiredSeries: ['height'] });
+
+it.each<[HostDifference['breaks'], string, object, unknown]>([
+  ['install', 'an upgrade', {}, 'host_changed'],
+  ['install', 'the swap at a fork', { atFork: true }, []],
+  ['health', 'an upgrade', {}, 'host_changed'],
+  ['health', 'a rollback', { healthProbes: undefined }, ['it differs']],
+  ['probe', 'an upgrade', {}, 'host_changed'],
+  ['probe', 'an upgrade that needs no value first', { healthProbes: create(HealthProbesSchema) }, ['it differs']],
+  ['checkpoint', 'an upgrade with one', { takesCheckpoint: true }, 'host_changed'],
+  ['checkpoint', 'an upgrade without one', {}, ['it differs']],
+])('a difference that breaks the %s meets %s', async (breaks, _, fields, outcome) => {
+  const hostDifferences = async () => [{ text: 'it differs', breaks }];
+  const checked = checkHost({ hostDifferences, healthProbes, configFiles: [], ...fields });
+  expect(await checked.catch(({ code }) => code)).toEqual(outcome);
+});
