@@ -89,6 +89,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   removeChain: 'chain remove demo',
   removeChainFile: 'chain remove demo --file demo/runtime.yaml',
   getReleaseSettings: 'upgrade demo v2 --yes',
+  putChainComponent: 'chain add-client testchain reth',
   putManifest: `manifest push ${MANIFEST}`,
   listAgents: 'agent list',
   upgradeAgents: 'agent upgrade',

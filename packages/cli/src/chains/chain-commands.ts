@@ -49,7 +49,7 @@ function renderChain(chain: ChainView, now: Date): string {
   const pairs = renderPairs([
     ['Chain', chain.chain_profile_id],
     ['Node types', chain.node_types.join(', ')],
-    ['Binaries', chain.binaries.map(({ name, artifact_kind }) => `${name} (${artifact_kind})`).join(', ')],
+    ['Binaries', chain.binaries.map(({ name }) => name).join(', ')],
     ['Runtime', chain.runtime_type],
     ['Nodes', `${chain.nodes}, ${chain.nodes_online} online`],
     ['Height', heightOf(chain, now)],

@@ -2,6 +2,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ChainFileList, RemovedFiles } from '@hoodcloud/contracts/http/chains';
+import type { ChainComponentView, PutComponentRequest } from '@hoodcloud/contracts/http/stored-manifests';
 import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
@@ -13,8 +14,16 @@ interface RemoveFlags {
   readonly dryRun?: boolean;
 }
 
-/** `hoodctl chain export` and `hoodctl chain remove`. */
+/** `hoodctl chain add-client`, `export` and `remove`. */
 export function addChainFileCommands(chain: Command, act: Act): void {
+  chain
+    .command('add-client')
+    .argument('<chain>', 'chain_profile_id')
+    .argument('<component>', 'the name under which nodes report the client')
+    .description("add a client to the chain's stored profile, or change its preset")
+    .option('--preset <name>', 'the preset to follow (default: the one that its hosts recognized)')
+    .option('--reason <text>', 'the reason, for the audit log')
+    .action(act(addClient));
   chain
     .command('export')
     .argument('<chain>', 'chain_profile_id')
@@ -31,6 +40,16 @@ export function addChainFileCommands(chain: Command, act: Act): void {
     .option('--reason <text>', 'the reason, for the audit log')
     .option('--dry-run', 'check whether the action is allowed, without performing it')
     .action(act(remove));
+}
+
+async function addClient(
+  io: CommandIo,
+  [id = '', binary = '']: readonly string[],
+  { preset, reason }: PutComponentRequest,
+): Promise<void> {
+  const answer = await (await io.api()).put<ChainComponentView>(PATHS.chainComponent(id, binary), { preset, reason });
+  const how = answer.preset === null ? 'without a preset' : `with the preset ${answer.preset}`;
+  io.answer(answer, ({ changed }) => `The profile of ${id} ${changed ? 'now' : 'already'} lists ${binary}, ${how}.\n`);
 }
 
 async function exportFiles(

@@ -1,4 +1,5 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
+import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
 import { imagePinned } from '@hoodcloud/domain/rollout/validation/artifact-rules';
 import { certainRefusals } from '@hoodcloud/domain/rollout/validation/host-refusals';
 
@@ -7,8 +8,7 @@ export function creationProblems(manifest: UpgradeManifest): string[] {
   const artifacts = manifest.artifacts
     ? Object.entries(manifest.artifacts).map(([platform, one]) => ({ ...one, field: `artifacts.${platform}` }))
     : [{ field: null, url: manifest.target_url ?? '', checksum: manifest.target_checksum ?? '' }];
-  // Only the chain's profile says which kind it is, but an image is always pinned by its digest.
-  const isImage = artifacts.every(({ url }) => url.includes('@sha256:') && !url.includes('://'));
+  const isImage = artifacts.every(({ url }) => artifactKindOf(url) === 'image');
   const release = { artifacts, artifactKind: isImage ? 'image' : 'file' } as const;
   const configPaths = manifest.config_changes.map(({ path }) => path);
   const problems = [...imagePinned(release), ...certainRefusals(release, configPaths)].map(

@@ -8,6 +8,7 @@ import type {
 } from '@hoodcloud/contracts/releases/release-question';
 import { resolveRelease } from '@hoodcloud/contracts/releases/resolve-release';
 import type { Signers } from '@hoodcloud/contracts/signature/keyring';
+import { type ArtifactKind, isImageKey, keysNeededBy } from '@hoodcloud/domain/release/artifact-kind';
 import { releasedAt } from '@hoodcloud/domain/release/find/latest-release';
 import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announced-checksum';
 import { fileNameOf, splitAddress } from '@hoodcloud/domain/release/import/announcement';
@@ -20,7 +21,7 @@ import { asCliError, requireUrl, type SourceAccess } from '../imports/release-ac
 import { uploadBuilds } from '../uploads/local-builds.ts';
 import type { FoundRelease } from './manifest-text.ts';
 import type { UpgradeFlags } from './upgrade-flags.ts';
-import type { UpgradeTarget } from './upgrade-target.ts';
+import { someNames, type UpgradeTarget } from './upgrade-target.ts';
 
 interface Search {
   readonly access: SourceAccess;
@@ -41,11 +42,53 @@ const NEXT: Partial<Record<ReleaseProblem['code'], string>> = {
   member_not_found: 'name the binary with --member PATH',
 };
 
-/** Finds and verifies the release for every platform of the target. @throws CliError, ReleaseError */
+/** Finds and verifies the release for every platform and runtime of the target. @throws CliError, ReleaseError */
 export async function findRelease(io: CommandIo, search: Search): Promise<FoundRelease> {
+  const takers = takersToServe(io, search);
+  const keys = keysNeededBy(takers);
+  const hasFiles = takers.some(({ artifactKind }) => artifactKind !== 'image');
+  const imageKeys = hasFiles ? keys.filter(isImageKey) : keys;
+  const fileKeys = keys.filter((key) => !imageKeys.includes(key));
+  if (search.flags.file === undefined) return lookUpRelease(io, search, fileKeys, imageKeys);
+  const images = await lookUpRelease(io, search, [], imageKeys);
+  const files = await uploadRelease(io, search, fileKeys);
+  return { ...files, artifacts: [...files.artifacts, ...images.artifacts], notes: [...files.notes, ...images.notes] };
+}
+
+/**
+ * The nodes that the release is looked up for. If the operator names the build of one kind only, the other kind is
+ * left out, because what the project publishes under that version may be a different program.
+ */
+function takersToServe(io: CommandIo, search: Search): UpgradeTarget['takers'] {
+  const { access, target, flags } = search;
+  const containers = target.takers.filter(({ artifactKind }) => artifactKind === 'image');
+  const others = target.takers.filter(({ artifactKind }) => artifactKind !== 'image');
+  if (containers.length === 0 || others.length === 0) {
+    requireFittingFlags(search, containers.length > 0 ? 'image' : 'file');
+    return target.takers;
+  }
+  const leaveOut = (nodes: typeof others, why: string): void =>
+    io.remark(`Left out, because ${why}: ${someNames(nodes.map(({ name }) => name))}.`);
+  const namesFiles = [flags.releaseUrl, flags.file, flags.github, flags.asset].some(Boolean);
+  if (flags.image !== undefined) {
+    if (namesFiles) return target.takers;
+    leaveOut(others, 'they need a file (add --url, --file or --github)');
+    return containers;
+  }
+  if (target.settings.signatures !== null)
+    leaveOut(containers, 'the chain requires signatures, which are not verified for images');
+  else if (namesFiles || !access.source.image) leaveOut(containers, 'they need an image (add --image)');
+  else return target.takers;
+  return others;
+}
+
+async function lookUpRelease(
+  io: CommandIo,
+  search: Search,
+  fileKeys: readonly string[],
+  imageKeys: readonly string[],
+): Promise<FoundRelease> {
   const { access, target, version, flags } = search;
-  if (flags.file !== undefined) return uploadRelease(io, search);
-  requireFittingFlags(search);
   const waivers = new Map<string, string[]>();
   const asking: ReleaseAccess = {
     ...access,
@@ -60,13 +103,13 @@ export async function findRelease(io: CommandIo, search: Search): Promise<FoundR
     source: access.source,
     binary: target.binary,
     version,
-    platforms: target.platforms.map((platform) => wantedOf(search, platform)),
+    platforms: [...fileKeys.map((key) => wantedOf(search, key)), ...imageKeys.map((platform) => ({ platform }))],
     depth: 'download',
-    container: target.kind === 'image' ? { image: flags.image } : undefined,
+    container: imageKeys.length > 0 ? { image: flags.image } : undefined,
     signers: signersOf(search),
     allowPrerelease: flags.allowPrerelease,
   });
-  if (target.kind === 'image') io.remark(`Image ${artifacts[0]?.url}`);
+  if (imageKeys.length > 0) io.remark(`Image ${artifacts.at(-1)?.url}`);
   const notes = artifacts.flatMap(({ platform, ...main }) =>
     [main, ...main.files].flatMap((file) =>
       [...evidenceOf(file), ...(waivers.get(file.url) ?? [])].map((note) => `${platform}: ${note}`),
@@ -82,16 +125,28 @@ export async function findRelease(io: CommandIo, search: Search): Promise<FoundR
   };
 }
 
-async function uploadRelease(io: CommandIo, { target, flags }: Search): Promise<FoundRelease> {
-  const wanted = { ...target, chain: target.chain.chain_profile_id, exact: true };
+async function uploadRelease(
+  io: CommandIo,
+  { target, flags }: Search,
+  platforms: readonly string[],
+): Promise<FoundRelease> {
+  const wanted = { ...target, chain: target.chain.chain_profile_id, kind: 'file', platforms, exact: true } as const;
   const { artifacts: byName, layout, evidence, waivers } = await uploadBuilds(io, wanted, flags);
   const artifacts = Object.entries(byName).map(([platform, artifact]) => ({ ...artifact, platform }));
   const notes = artifacts.flatMap(({ platform }) => [...evidence, ...waivers].map((note) => `${platform}: ${note}`));
   return { artifacts, layout, releasedAt: null, notes, waivers };
 }
 
-function requireFittingFlags({ access, target: { kind, binary }, flags }: Search): void {
-  const forFiles = [flags.releaseUrl, flags.asset, flags.checksum, flags.signature, flags.key, flags.member];
+function requireFittingFlags({ access, target: { binary }, flags }: Search, kind: ArtifactKind): void {
+  const forFiles = [
+    flags.releaseUrl,
+    flags.file,
+    flags.asset,
+    flags.checksum,
+    flags.signature,
+    flags.key,
+    flags.member,
+  ];
   if (kind === 'file' && flags.image !== undefined) {
     throw new UsageError(`${binary} is installed as a file, not as an image.`, { next: 'use --url' });
   }
@@ -112,7 +167,7 @@ function wantedOf({ access: { source }, target, flags }: Search, platform: strin
   if (url !== undefined && fileNameOf(requireUrl(url).pathname) === '') {
     throw new UsageError(`--url ${maskUrlSecrets(url)} does not name a file.`);
   }
-  if (target.kind === 'file' && (url ?? source.github ?? source.base_url) === undefined) {
+  if ((url ?? source.github ?? source.base_url) === undefined) {
     const chain = target.chain.chain_profile_id;
     throw new UsageError(`The profile of ${chain} does not say where ${target.binary} for ${platform} is published.`, {
       next: 'add --github OWNER/NAME or --url URL, or set binaries[].releases in profile.yaml',

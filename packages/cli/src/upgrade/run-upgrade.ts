@@ -21,7 +21,7 @@ import { watchRollout } from '../watch/watch-rollout.ts';
 import { calendarFork } from './calendar-fork.ts';
 import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
 import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
-import { findTarget, typesBehind } from './upgrade-target.ts';
+import { findTarget, someNames, typesBehind } from './upgrade-target.ts';
 
 /** `hoodctl upgrade CHAIN VERSION`. Each step first looks for what an earlier run left, so it can be repeated. */
 export async function runUpgrade(
@@ -58,9 +58,13 @@ async function writeManifest(upgrade: Upgrade, file: string): Promise<ExitCode> 
 
 async function roll(upgrade: Upgrade): Promise<ExitCode> {
   const { target, version, flags } = upgrade;
+  if (target.withOtherClients.length > 0) {
+    upgrade.io.remark(`Left out, because they do not run ${target.binary}: ${someNames(target.withOtherClients)}.`);
+  }
   if (target.chain.active !== null) return continueActive(upgrade, target.chain.active);
   if (!flags.replace && !flags.file && typesBehind(target, version).length === 0) {
-    const sentence = `Nothing to do: every ${target.nodeTypes.join(', ')} node already runs ${target.binary} ${version}.`;
+    const which = target.withOtherClients.length > 0 ? ' with this client' : '';
+    const sentence = `Nothing to do: every ${target.nodeTypes.join(', ')} node${which} already runs ${target.binary} ${version}.`;
     return end(upgrade, { exitCode: EXIT.done, sentence, next: null });
   }
   return planAndStart(upgrade, await ensureManifest(upgrade));
@@ -123,11 +127,13 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
   if (io.format === 'table') io.print(`\n${renderPlan(plan)}\n`);
   const count = plan.batches.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const isDone = plan.ineligible.every(({ reason: { code } }) =>
-    ['already_at_target', 'node_type_mismatch'].includes(code),
+    ['already_at_target', 'node_type_mismatch', 'binary_missing'].includes(code),
   );
   if (count === 0 && plan.ineligible.length > 0) {
     const sentence = isDone ? 'Nothing to do: the nodes already run this release.' : 'No node can be upgraded now.';
-    return end(upgrade, { exitCode: isDone ? EXIT.done : EXIT.failed, sentence, next: null });
+    const lacksKind = plan.ineligible.some(({ reason }) => reason.code === 'no_artifact_for_runtime');
+    const next = lacksKind ? 'add --replace to find the release again, if necessary with both --url and --image' : null;
+    return end(upgrade, { exitCode: isDone ? EXIT.done : EXIT.failed, sentence, next });
   }
   if (saved instanceof ApiError) {
     if (plan.violations.length === 0) throw saved;

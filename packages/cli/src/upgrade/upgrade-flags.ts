@@ -68,14 +68,17 @@ export function withUpgradeOptions(command: Command): Command {
     .addOption(
       new Option('--release-url <[platform=]url>', 'download this instead; after "upgrade", --url means the same')
         .argParser(repeated)
-        .conflicts(['image', 'github', 'asset']),
+        .conflicts(['github', 'asset']),
     )
     .addOption(
       new Option('--file <[platform=]path>', 'upload this binary or archive instead; repeat for each platform')
         .argParser(repeated)
-        .conflicts(['releaseUrl', 'image', 'github', 'asset']),
+        .conflicts(['releaseUrl', 'github', 'asset']),
     )
-    .option('--image <reference>', 'the image for Docker nodes; a tag is resolved to its digest')
+    .option(
+      '--image <reference>',
+      'the image for Docker nodes, also beside --url or --file; a tag is resolved to its digest',
+    )
     .option('--github <owner/name>', "find the release in this repository instead of the preset's place", repository)
     .option('--github-url <url>', "GitHub's API (default: GITHUB_API_URL, or https://api.github.com)")
     .option('--mirror <url>', "fetch the preset's https://HOST/PATH from URL/HOST/PATH (default: HOODCLOUD_MIRROR)")

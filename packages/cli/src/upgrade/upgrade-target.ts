@@ -5,6 +5,7 @@ import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manifests';
 import { inUpgradeOrder } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import type { ArtifactTaker } from '@hoodcloud/domain/release/artifact-kind';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
@@ -19,7 +20,6 @@ import type { UpgradeFlags } from './upgrade-flags.ts';
 export interface UpgradeTarget {
   readonly chain: ChainView;
   readonly binary: string;
-  readonly kind: 'file' | 'image';
   /** In the order in which they are upgraded. */
   readonly nodeTypes: readonly string[];
   /** The `node_type` of a manifest for them; null if there are several. */
@@ -27,7 +27,10 @@ export interface UpgradeTarget {
   /** The types that have the component and that `--type` leaves out. */
   readonly otherTypes: readonly string[];
   readonly nodes: readonly NodeView[];
-  readonly platforms: readonly string[];
+  /** The nodes that `--platform` leaves in, and what each takes. */
+  readonly takers: readonly (ArtifactTaker & { readonly name: string })[];
+  /** The names of the chain's nodes that do not have the component. */
+  readonly withOtherClients: readonly string[];
   readonly settings: ReleaseSettingsView;
 }
 
@@ -47,6 +50,7 @@ export async function findTarget(
   const ids = flags.node && (await Promise.all(flags.node.map((name) => resolveNodeId(api, name))));
   const considered = joined.filter((node) => ids?.includes(node.id) ?? true);
   const running = chain.binaries.map(({ name }) => name).filter((name) => considered.some((node) => has(node, name)));
+  requireListed(chain, considered, flags.component, running);
   if (running.length === 0) {
     throw new CliError(`No ${ids ? 'named ' : ''}node of ${id} has joined with a component of its profile.`, {
       details: chain.problems,
@@ -67,14 +71,41 @@ export async function findTarget(
   return {
     chain,
     binary,
-    kind: chain.binaries.find(({ name }) => name === binary)?.artifact_kind ?? 'file',
     nodeTypes,
     nodeType: nodeTypes.length === 1 ? (nodeTypes[0] ?? null) : null,
     otherTypes: types.filter((type) => !nodeTypes.includes(type)),
     nodes,
-    platforms: distinct(flags.platform ?? present),
+    takers: nodes
+      .filter(({ platform }) => flags.platform?.includes(platform ?? '') ?? true)
+      .map(({ name, platform, components }) => ({
+        name,
+        platform,
+        artifactKind: components.find(({ binary_name }) => binary_name === binary)?.artifact_kind,
+      })),
+    withOtherClients: considered.filter((node) => !has(node, binary)).map(({ name }) => name),
     settings: await api.get<ReleaseSettingsView>(PATHS.releaseSettings(id, binary)),
   };
+}
+
+/** A client that joined before profiles grew by themselves, or that has no preset, is missing from the profile. */
+function requireListed(
+  chain: ChainView,
+  nodes: readonly NodeView[],
+  wanted: string | undefined,
+  listed: readonly string[],
+): void {
+  const names = nodes.flatMap(({ components }) => components.map(({ binary_name }) => binary_name));
+  const unlisted = names.filter((name) => name !== AGENT_BINARY_NAME && !listed.includes(name));
+  const name = wanted ?? (listed.length === 0 ? unlisted[0] : undefined);
+  if (name === undefined || !unlisted.includes(name) || chain.binaries.length === 0) return;
+  throw new CliError(`Nodes of ${chain.chain_profile_id} run ${name}, but its profile does not list that client yet.`, {
+    next: `hoodctl chain add-client ${chain.chain_profile_id} ${name}`,
+  });
+}
+
+/** Node names for a message. */
+export function someNames(names: readonly string[]): string {
+  return names.length > 10 ? `${names.slice(0, 10).join(', ')} and ${names.length - 10} more` : names.join(', ');
 }
 
 const FIRST_REPORT_MS = 60_000;

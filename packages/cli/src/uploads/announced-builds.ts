@@ -22,13 +22,20 @@ export async function announcedBuilds(
       next: `hoodctl chain show ${chain}`,
     });
   }
-  const { name: binary, artifact_kind: kind } = component;
+  const { name: binary } = component;
   const nodes = await allPages<NodeView>(api, PATHS.nodes, { chain_profile_id: chain });
-  const running = nodes.filter(({ components }) => components.some(({ binary_name }) => binary_name === binary));
-  const platforms = [...new Set(running.flatMap(({ platform }) => platform ?? []))].sort();
+  const takers = nodes.flatMap(({ platform, components }) =>
+    components
+      .filter(({ binary_name }) => binary_name === binary)
+      .map(({ artifact_kind }) => ({ platform, artifact_kind })),
+  );
+  const withFiles = takers.filter(({ artifact_kind }) => artifact_kind === 'file');
+  const kind = (withFiles[0] ?? takers[0] ?? component).artifact_kind;
+  const platforms = [...new Set(withFiles.flatMap(({ platform }) => platform ?? []))].sort();
   const settings = await api.get<ReleaseSettingsView>(PATHS.releaseSettings(chain, binary));
   const builds = await uploadBuilds(io, { chain, binary, kind, platforms, exact: false, settings }, flags);
   const missing = platforms.filter((platform) => !(platform in builds.artifacts));
   if (missing.length > 0) io.remark(`Some nodes run on ${missing.join(' and ')}, and no --file is built for that.`);
+  if (withFiles.length < takers.length) io.remark('Some nodes are containers, which need an image instead of --file.');
   return builds;
 }

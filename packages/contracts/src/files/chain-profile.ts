@@ -289,7 +289,9 @@ export const chainProfileSchema = z.strictObject({
         artifact_kind: z
           .enum(['file', 'image'])
           .default('file')
-          .describe('Whether the component is released as a file or as a container image.'),
+          .describe(
+            'The kind of artifact that is expected until a node reports the other. Each node gets the kind that it runs.',
+          ),
         known_versions: z
           .array(
             z.strictObject({

@@ -18,7 +18,8 @@ export const chainRuntimeSchema = z.strictObject({
         .enum(['systemd', 'docker', 'process'])
         .describe("What manages a node: a systemd unit, a Docker container or the agent's process supervisor."),
     })
-    .describe("How the chain's nodes are run."),
+    .optional()
+    .describe('The only runtime whose nodes are upgraded. Omit it if the nodes have different ones.'),
   budgets: z
     .strictObject({
       backup_seconds: timeout.describe(

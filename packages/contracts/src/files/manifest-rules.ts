@@ -1,3 +1,4 @@
+import { isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { plainPath } from '@hoodcloud/domain/release/plain-path';
 import type { ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 import type { z } from 'zod';
@@ -30,7 +31,9 @@ export function releaseConflicts(manifest: ReleaseFields): ManifestConflict[] {
     found.push({ path: ['link'], message: 'cannot be "replace" for a package, which decides where its files go' });
   }
   const all = artifacts
-    ? Object.entries(artifacts).map(([name, one]) => ({ ...one, at: (field: string) => ['artifacts', name, field] }))
+    ? Object.entries(artifacts)
+        .filter(([name]) => !isImageKey(name))
+        .map(([name, one]) => ({ ...one, at: (field: string) => ['artifacts', name, field] }))
     : [{ member: target_member, files: target_files, at: (field: string) => [`target_${field}`] }];
   for (const { member, files, at } of all) {
     if (layout === 'directory' && member === undefined) {

@@ -98,7 +98,8 @@ const manifestFields = z.strictObject({
   artifacts: platformArtifactsSchema
     .optional()
     .describe(
-      'One artifact per platform, keyed by names such as `linux/amd64`. Replaces ' +
+      'One artifact per platform, keyed by names such as `linux/amd64`. Beside files, the image for containers ' +
+        'has a key such as `image/amd64`. Replaces ' +
         '`target_url`, `target_checksum`, `target_member`, `target_signature` and `target_files`.',
     ),
   layout: z

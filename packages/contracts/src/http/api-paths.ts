@@ -55,6 +55,8 @@ export const PATHS = {
   chainFiles: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}/files`,
   chainManifests: (id: string) => `/api/v1/chains/${encodeURIComponent(id)}/manifests`,
   chainManifest: (id: string, upgradeId: string) => `/api/v1/chains/${encodeURIComponent(id)}/manifests/${upgradeId}`,
+  chainComponent: (id: string, binary: string) =>
+    `/api/v1/chains/${encodeURIComponent(id)}/components/${encodeURIComponent(binary)}`,
   releaseSettings: (id: string, binary: string) =>
     `/api/v1/chains/${encodeURIComponent(id)}/components/${encodeURIComponent(binary)}/release-settings`,
   upcoming: '/api/v1/upcoming-upgrades',

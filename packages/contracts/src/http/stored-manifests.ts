@@ -68,3 +68,27 @@ export const releaseSettingsSchema = z
   })
   .meta({ id: 'ReleaseSettings' });
 export type ReleaseSettingsView = z.infer<typeof releaseSettingsSchema>;
+
+/** Body of `PUT /api/v1/chains/{id}/components/{binary}`. It has no field through which a hook or probe could be set. */
+export const putComponentSchema = z
+  .strictObject({
+    preset: z
+      .string()
+      .regex(/^[a-z0-9-]{1,100}$/)
+      .optional()
+      .describe('The preset that the client follows. Default: the one that it has, or that its hosts recognized.'),
+    reason: auditReasonSchema
+      .optional()
+      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+  })
+  .meta({ id: 'PutChainComponent', examples: [{ preset: 'reth' }] });
+export type PutComponentRequest = z.infer<typeof putComponentSchema>;
+
+export const chainComponentSchema = z
+  .object({
+    binary_name: z.string().describe('The name of the component.'),
+    preset: z.string().nullable().describe('The preset that it follows; null if it has none.'),
+    changed: z.boolean().describe('Whether this request changed the profile.'),
+  })
+  .meta({ id: 'ChainComponent' });
+export type ChainComponentView = z.infer<typeof chainComponentSchema>;

@@ -53,6 +53,23 @@ export function withComponents(chainProfileId: string, text: string, components:
   return checked(chainProfileId, document.toString({ lineWidth: 0 }));
 }
 
+/**
+ * Makes a component of a generated profile follow a preset, in place of another preset or of discovered health rules.
+ * @throws FileFormatError for an unknown preset
+ */
+export function withPreset(chainProfileId: string, text: string, name: string, preset: string): string {
+  const { binaries } = parseYamlFile(`${chainProfileId}/profile.yaml`, text, extendedProfileSchema);
+  const index = binaries.findIndex((binary) => binary.name === name);
+  if (index < 0) return withComponents(chainProfileId, text, [{ name, preset, artifactKind: 'file' }]);
+  if (binaries[index]?.extends === preset) return text;
+  const document = parseDocument(text);
+  document.setIn(['binaries', index, 'extends'], preset);
+  document.deleteIn(['binaries', index, 'health']);
+  // The chain's rules were a copy of its first component's.
+  if (index === 0) document.delete('health');
+  return checked(chainProfileId, document.toString({ lineWidth: 0 }));
+}
+
 function entryOf({ name, preset, artifactKind, health, knownVersions = [] }: PresetComponent): object {
   return {
     name,

@@ -27,7 +27,7 @@ export interface ReleaseQuestion {
   readonly published?: PublishedRelease | undefined;
   /** Who chose the URLs, if not the operator: an earlier answer, or strangers, whose URLs never get the token. */
   readonly urlsFrom?: 'answer' | 'strangers';
-  /** For a container: its image, if it is not the source's. */
+  /** Asks for an image, the source's by default: for platforms such as `image/amd64`, or if there are none for all. */
   readonly container?: { readonly image?: string | undefined } | undefined;
   /** Replaces the keys that the source pins; null to check no signature. */
   readonly signers?: Signers | null | undefined;

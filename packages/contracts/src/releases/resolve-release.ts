@@ -1,3 +1,4 @@
+import { hostPlatform, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { matchingAssets } from '@hoodcloud/domain/release/find/choose-asset';
 import { findBinary } from '@hoodcloud/domain/release/find/choose-member';
 import { fillTemplate } from '@hoodcloud/domain/release/find/name-template';
@@ -36,16 +37,18 @@ export async function resolveRelease(access: ReleaseAccess, question: ReleaseQue
   const finder = new DownloadFinder(access.network, question.urlsFrom === 'strangers' ? null : access.github);
   const shared = { ...access, ...question, finder, kept: { checked: new Map() } };
   const pending: (() => Promise<ResolvedArtifact>)[] = [];
+  const isMixed = question.platforms.some(({ platform }) => isImageKey(platform));
   // Every platform's files are found before any is downloaded, so that a missing one is reported at once.
   for (const wanted of question.platforms) {
     const run: Run = {
       ...shared,
+      container: isMixed && !isImageKey(wanted.platform) ? undefined : question.container,
       report: (found) => {
         problems.push({ ...found, platform: wanted.platform });
         access.onProblem?.(found);
       },
     };
-    const check = await (question.container ? findImage : findFiles)(run, wanted).catch(reportFailure(run));
+    const check = await (run.container ? findImage : findFiles)(run, wanted).catch(reportFailure(run));
     if (check) pending.push(check);
   }
   const artifacts: ResolvedArtifact[] = [];
@@ -54,7 +57,7 @@ export async function resolveRelease(access: ReleaseAccess, question: ReleaseQue
   const published = artifacts.find((one) => one.published)?.published ?? null;
   return {
     artifacts,
-    layout: artifacts.some((one) => one.member === undefined) ? undefined : layout,
+    layout: artifacts.some((one) => one.member === undefined && !isImageKey(one.platform)) ? undefined : layout,
     published,
     problems,
   };
@@ -162,8 +165,8 @@ async function findImage(run: Run, { platform }: WantedPlatform): Promise<() => 
   if (!name) throw new ReleaseError('no_asset', 'The component runs as a container, but releases.image is not set.');
   kept.image ??= pinImage(run.network, name, { defaultTag, plainHttp: run.isPlainRegistry(name.split('/')[0] ?? '') });
   const { reference: url, digest: checksum, platforms } = await kept.image;
-  if (platforms?.includes(platform) === false)
-    throw new ReleaseError('no_asset', `${name} has no ${platform} variant.`);
+  if (platforms?.includes(hostPlatform(platform)) === false)
+    throw new ReleaseError('no_asset', `${name} has no ${hostPlatform(platform)} variant.`);
   const stated = name.includes('@') ? [] : [{ checksum, source: `the registry's digest of ${name}` }];
   return async () => ({ name, url, checksum, stated, platform, files: [] });
 }

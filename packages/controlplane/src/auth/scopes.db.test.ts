@@ -120,6 +120,7 @@ const NEEDED: Readonly<Record<Scope, readonly string[]>> = {
     'removeNode',
     'putUpload',
     'deleteUpload',
+    'putChainComponent',
     'putManifest',
     'exportChainFiles',
     'removeChain',

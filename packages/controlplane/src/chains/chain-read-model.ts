@@ -110,7 +110,7 @@ async function chainView(
   let runtime: ChainView['runtime_type'] = null;
   const unusable = await problemsOf(async () => {
     profile = (await inForce.profile(id)).profile;
-    runtime = (await inForce.runtime(id))?.runtime.type ?? null;
+    runtime = (await inForce.runtime(id))?.runtime?.type ?? null;
   });
   const rejected =
     snapshot?.problems.filter(({ path }) => isDefinition(path)).flatMap(({ messages }) => messages) ?? [];

@@ -1,8 +1,10 @@
 import { type ManifestView, manifestSchema } from '@hoodcloud/contracts/http/chains';
 import {
+  chainComponentSchema,
   componentParamsSchema,
   manifestParamsSchema,
   type PutManifestRequest,
+  putComponentSchema,
   putManifestSchema,
   type ReleaseSettingsView,
   releaseSettingsSchema,
@@ -18,6 +20,7 @@ import type { ChainFiles } from '../manifests/chain-files.ts';
 import { storeChainFiles } from '../manifests/stored-files.ts';
 import { unsignedManifestProblems } from '../manifests/unsigned-manifest.ts';
 import { manifestView } from './chain-read-model.ts';
+import { putComponent } from './put-component.ts';
 
 export interface ManifestRouteParts {
   readonly db: Database;
@@ -47,6 +50,33 @@ export function manifestRoutes(parts: ManifestRouteParts): (api: FastifyInstance
         },
       },
       ({ params }) => releaseSettings(parts, params.id, params.binary),
+    );
+    routes.put(
+      '/chains/:id/components/:binary',
+      {
+        ...needs('admin'),
+        schema: {
+          operationId: 'putChainComponent',
+          summary: 'Add a client to a chain’s stored profile',
+          description:
+            'Lists a client that nodes of the chain run, or gives it another preset. Sending the same request again ' +
+            'changes nothing. Fails with 409 `profile_not_stored` if the profile is in the config directory.',
+          tags,
+          params: componentParamsSchema,
+          ...mutationSchema,
+          body: putComponentSchema,
+          response: { 200: chainComponentSchema },
+        },
+      },
+      async (request, reply) => {
+        await requireChain(parts.chains, request.params.id);
+        return mutate(parts.db, {
+          request,
+          reply,
+          status: 200,
+          work: (tx) => putComponent(tx, parts.chains, { ...request.params, ...request.body, actor: actorOf(request) }),
+        });
+      },
     );
     routes.put(
       '/chains/:id/manifests/:upgradeId',

@@ -1,10 +1,11 @@
 import { rulesOfFoundHealth } from '@hoodcloud/contracts/presets/found-health';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
-import { profileFromPresets } from '@hoodcloud/contracts/presets/profile-text';
+import { profileFromPresets, withComponents } from '@hoodcloud/contracts/presets/profile-text';
+import { profilePath } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { Db } from '../db/database.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
 import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
-import { storeChainFiles } from '../manifests/stored-files.ts';
+import { changeStoredProfile, storeChainFiles } from '../manifests/stored-files.ts';
 import { UnknownNodeTypeError } from '../nodes/node-service.ts';
 import type { ChainNeeds, PrepareChain } from './enroll-host.ts';
 
@@ -36,22 +37,33 @@ async function prepareChain(
   }));
   const known = components.filter(({ name, preset, health }) => preset !== '' || rulesOfFoundHealth(name, health));
   const notes: string[] = [];
-  let profile = await profileOf((await files.latest(chainId)).chains, chainId);
+  const { chains } = await files.latest(chainId);
+  let profile = await profileOf(chains, chainId);
   if (profile === null && known.length > 0) {
     const file = { path: `${chainId}/profile.yaml`, content: profileFromPresets(chainId, known) };
-    const { chains } = await storeChainFiles(tx, files, { chainProfileId: chainId, files: [file], actor });
-    profile = await profileOf(chains, chainId);
+    const stored = await storeChainFiles(tx, files, { chainProfileId: chainId, files: [file], actor });
+    profile = await profileOf(stored.chains, chainId);
     const sources = known.map(({ name, preset }) => preset || `the health check that discovery found for ${name}`);
     const verb = known.every(({ preset }) => preset !== '') ? 'extends' : 'uses';
     notes.push(`The chain ${chainId} is new. Its profile ${verb} ${sources.join(' and ')}.`);
   }
   if (profile === null) return [`No preset fits ${chainId}. Write ${chainId}/profile.yaml before you upgrade it.`];
+  const listed = profile.binaries.map(({ name }) => name);
+  const added = known.filter(({ name }) => !listed.includes(name));
+  const add = (text: string): string => withComponents(chainId, text, added);
+  const changed = added.length > 0 && (await changeStoredProfile(tx, files, { chainProfileId: chainId, actor }, add));
+  if (changed) {
+    profile = (await changed.chains.profile(chainId)).profile;
+    notes.push(`Added ${added.map(({ name }) => name).join(' and ')} to the profile of ${chainId}.`);
+  }
   const { node_types: types, binaries } = profile;
   const stranger = nodes.find(({ nodeType }) => !types.includes(nodeType));
   if (stranger) throw new UnknownNodeTypeError(stranger.nodeType, chainId, types);
+  const isOwnFile = (await chains.file(chainId, profilePath(chainId)))?.origin === 'source';
   for (const { name, preset } of components.filter(({ name }) => !binaries.some((binary) => binary.name === name))) {
     const entry = preset === '' ? `{ name: ${name} }` : `{ name: ${name}, extends: ${preset} }`;
-    notes.push(`The profile of ${chainId} does not list ${name}. Add ${entry} to its binaries before you upgrade it.`);
+    const advice = isOwnFile ? `Add ${entry} to its binaries` : `Run "hoodctl chain add-client ${chainId} ${name}"`;
+    notes.push(`The profile of ${chainId} does not list ${name}. ${advice} before you upgrade it.`);
   }
   return notes;
 }

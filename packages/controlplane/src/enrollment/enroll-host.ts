@@ -28,7 +28,7 @@ export interface ChainNeeds {
 }
 
 /**
- * Gives each new chain of these nodes its profile, and leaves existing ones as they are.
+ * Gives each new chain of these nodes its profile, and adds new clients to a stored one.
  * @returns notes for the operator
  * @throws DomainError if a node does not fit its chain
  */

@@ -203,16 +203,31 @@ describe('tokens', () => {
 describe('chains', () => {
   const profileOf = async (chain: string) => (await chains.latest(chain)).chains.profile(chain);
 
-  it('a new one extends the named presets, and a later host does not change it', async () => {
+  it('a new one extends the named presets, and later hosts add their clients to it', async () => {
     const token = await newToken({ max_uses: null });
     const on = (preset: string) => [node({ chainId: 'holesky', components: [{ binaryName: preset, preset }] })];
     expect((await enroll(token, { nodes: on('geth') })).notes).toEqual([expect.stringContaining('extends geth')]);
     const before = await profileOf('holesky');
     expect(before.profile.binaries).toMatchObject([{ name: 'geth' }]);
-    expect((await enroll(token, { nodes: on('lighthouse') })).notes).toEqual([
-      expect.stringContaining('does not list lighthouse'),
+    const later = ['lighthouse', 'reth'];
+    const answers = await Promise.all(later.map((name, at) => enroll(token, { nodes: on(name) }, address(at))));
+    expect(answers.map(({ notes }) => notes)).toEqual(
+      later.map((name) => [`Added ${name} to the profile of holesky.`]),
+    );
+    const [first, ...added] = (await profileOf('holesky')).profile.binaries;
+    expect(first).toEqual(before.profile.binaries[0]);
+    expect(added.map((one) => `${one.extends} ${one.health?.height_metric}`).sort()).toEqual([
+      'lighthouse beacon_api_slot',
+      'reth execution_block',
     ]);
-    expect(await profileOf('holesky')).toEqual(before);
+  });
+
+  it('a host does not change a profile of the config directory', async () => {
+    const nodes = [node({ components: [{ binaryName: 'reth', preset: 'reth' }] })];
+    expect((await enroll(await newToken(), { nodes })).notes).toEqual([
+      expect.stringContaining('Add { name: reth, extends: reth }'),
+    ]);
+    expect((await profileOf('testchain')).profile.binaries).toHaveLength(1);
   });
 
   it.each([

@@ -29,5 +29,5 @@ it('reads a profile and a runtime file in UTF-16', async () => {
   await write('profile.yaml', utf16(JSON.stringify(profile)));
   await write('runtime.yaml', utf16('runtime: { type: systemd }\r\n'));
   expect((await chains().profile('coin')).profile).toMatchObject(profile);
-  expect((await chains().runtime('coin'))?.runtime.type).toBe('systemd');
+  expect((await chains().runtime('coin'))?.runtime?.type).toBe('systemd');
 });

@@ -1,5 +1,5 @@
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
-import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
+import { chainPathOf, profilePath } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { ChainFile } from '@hoodcloud/domain/chain-config/next-snapshot';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
@@ -7,7 +7,7 @@ import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import type { ChainFiles, ChainReaders, NewChainFile } from './chain-files.ts';
 import { chainSubject } from './chain-subject.ts';
-import { checkFile, upgradeIdOf } from './parse-file.ts';
+import { checkFile, textOf, upgradeIdOf } from './parse-file.ts';
 import type { ConfigSource } from './source/config-source.ts';
 import { chainFile } from './source/source-reader.ts';
 
@@ -66,6 +66,31 @@ export async function storeChainFiles(tx: Db, chains: ChainFiles, request: Store
   }
   await sql`select pg_notify(${STORED_FILES_CHANNEL}, '')`.execute(tx);
   return { ...readers, outcomes };
+}
+
+/**
+ * Changes a profile that the control plane stored itself. Concurrent changes take turns, so that none is lost.
+ * @returns null if the profile in force is not a stored one
+ * @throws FileFormatError
+ */
+export async function changeStoredProfile(
+  tx: Db,
+  chains: ChainFiles,
+  request: Pick<StoreRequest, 'chainProfileId' | 'actor' | 'reason'>,
+  change: (text: string) => string,
+): Promise<StoreResult | null> {
+  const { chainProfileId: chain } = request;
+  const path = profilePath(chain);
+  if ((await (await chains.latest(chain)).chains.file(chain, path))?.origin !== 'stored') return null;
+  const row = await tx
+    .selectFrom('stored_chain_files')
+    .select('content')
+    .where('path', '=', path)
+    .forUpdate()
+    .executeTakeFirst();
+  if (row === undefined) return null;
+  const content = change(textOf(chainFile(path, 'stored', row.content)));
+  return storeChainFiles(tx, chains, { ...request, files: [{ path, content }], replace: true });
 }
 
 /** @returns false when the same content is stored already */

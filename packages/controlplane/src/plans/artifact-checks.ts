@@ -1,4 +1,5 @@
 import type { PlannedArtifactView } from '@hoodcloud/contracts/http/rollout-plan';
+import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import type { Db } from '../db/database.ts';
 import type { RolloutDraft } from '../rollouts/create/rollout-draft.ts';
@@ -21,7 +22,7 @@ export async function artifactChecks(
 ): Promise<PlannedArtifactView[]> {
   const artifacts = downloadsOf(targetArtifacts(upgrade)).filter(({ url }) => url !== '');
   const ask = async (url: string): Promise<ArtifactProbe> => {
-    if (artifactKind === 'image')
+    if (artifactKindOf(url, artifactKind) === 'image')
       return notAsked('An image is pulled by the host from its registry; its digest pins it.');
     if (isUploadUrl(url)) return probeUpload(db, url);
     if (request.upgrade_id === undefined && !mayName)

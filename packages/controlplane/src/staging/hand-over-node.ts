@@ -1,5 +1,6 @@
 import { isBeyondFork } from '@hoodcloud/domain/fork/fork-readiness';
 import { decideHandover, type Handover, type OtherRow } from '@hoodcloud/domain/fork/handover';
+import type { ArtifactKind } from '@hoodcloud/domain/release/artifact-kind';
 import type { Db } from '../db/database.ts';
 import { skipNodes } from '../rollouts/store/rollout-node-transition.ts';
 import type { RolloutNodeRow, RolloutRow } from '../rollouts/store/rollout-row.ts';
@@ -10,6 +11,7 @@ import { wakeRollout } from '../temporal/temporal-outbox.ts';
 export type StagedNode = RolloutNodeRow & {
   readonly last_heartbeat_at: Date | null;
   readonly platform: string | null;
+  readonly artifactKind: ArtifactKind | null;
   readonly height: number | null;
   readonly agent_capabilities: readonly string[];
   readonly has_open_command: boolean;

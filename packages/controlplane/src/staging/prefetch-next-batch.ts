@@ -1,4 +1,5 @@
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import type { ArtifactTaker } from '@hoodcloud/domain/release/artifact-kind';
 import { artifactFor } from '@hoodcloud/domain/release/target-artifact';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
@@ -10,7 +11,7 @@ import { loadHolds } from '../nodes/node-holds.ts';
 import type { NodeStepSources } from '../rollouts/attempt/write-commands.ts';
 import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
-import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
+import { selectArtifactKind, targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
 import { type RolloutNodeRow, type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
 import { STAGED_AT_ONCE } from './send-stage-commands.ts';
@@ -49,14 +50,15 @@ async function nextBatches(db: Db): Promise<{ id: string; batch: number }[]> {
   return rows.filter((row) => releaseSpecOf(row).halt_config === undefined);
 }
 
-type NextNode = RolloutNodeRow & { readonly platform: string | null };
+type NextNode = RolloutNodeRow & ArtifactTaker;
 
 async function nodesToAsk(db: Db, rolloutId: string, batch: number, now: Date): Promise<NextNode[]> {
   const rows = await db
     .selectFrom('rollout_nodes as rn')
     .innerJoin('nodes as n', 'n.id', 'rn.node_id')
+    .innerJoin('rollouts as r', 'r.id', 'rn.rollout_id')
     .selectAll('rn')
-    .select(['n.platform', 'n.last_heartbeat_at'])
+    .select(['n.platform', 'n.last_heartbeat_at', selectArtifactKind(sql.ref('r.binary_name'))])
     .select(
       sql<boolean | null>`(select bool_or(ended_at is null) from agent_commands where rollout_node_id = rn.id)`.as(
         'is_downloading',
@@ -87,7 +89,7 @@ async function send(
 ): Promise<number> {
   const settings = await loadCommandSettings(sources.chains, rollout);
   const commands = nodes.flatMap((node) => {
-    const target_artifact = artifactFor(targetArtifacts(rollout), node.platform);
+    const target_artifact = artifactFor(targetArtifacts(rollout), node);
     if (target_artifact === null) return [];
     const attempt = attemptId(rollout.id, node.node_id, node.attempt_count + 1);
     const payload = upgradePayload({

@@ -23,7 +23,7 @@ import { lastWrittenChecksums, type NodeStepSources } from '../rollouts/attempt/
 import { planNameOf } from '../rollouts/release/plan-name.ts';
 import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
-import { targetArtifacts } from '../rollouts/release/target-artifacts.ts';
+import { selectArtifactKind, targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
 import { loadForksOfNodes } from '../rollouts/snapshot/load-fork-positions.ts';
 import { loadOtherRows } from '../rollouts/snapshot/load-other-rows.ts';
@@ -85,7 +85,7 @@ async function sendForRollout(
   const status = await stagingStatus(tx, rollout);
   const facts: StagedRollout = { ...rollout, status, stage: rollout.stage && trusted, activatesOnHost };
   const staysStaged = stageGoal(facts, { status: 'pending', stageGoal: 'staged', mayArm: true }) === 'staged';
-  const nodes = await stagedNodes(tx, rolloutId, staysStaged && !activatesOnHost);
+  const nodes = await stagedNodes(tx, rollout, staysStaged && !activatesOnHost);
   const isActive = !isEndedRollout(rollout.status) && rollout.direction === 'upgrade';
   const otherRows = isActive ? await loadOtherRows(tx, rollout) : new Map<string, OtherRow[]>();
   if (otherRows.size > 0) await followPatches(tx, rollout);
@@ -145,13 +145,17 @@ function factsOf(node: StagedNode, now: Date, gates: ArmingGates | null): Staged
  * Locks the rows that may need a command, and returns them in the order in which they start.
  * @param staysStaged a pending node that is staged needs nothing more. Thousands may wait like that for days
  */
-async function stagedNodes(tx: Db, rolloutId: string, staysStaged: boolean): Promise<StagedNode[]> {
+async function stagedNodes(
+  tx: Db,
+  { id: rolloutId, binary_name }: RolloutRow,
+  staysStaged: boolean,
+): Promise<StagedNode[]> {
   const nodes = await tx
     .selectFrom('rollout_nodes as rn')
     .innerJoin('nodes as n', 'n.id', 'rn.node_id')
     .leftJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
     .selectAll('rn')
-    .select(['n.last_heartbeat_at', 'n.platform', 'n.height', 'n.agent_capabilities'])
+    .select(['n.last_heartbeat_at', 'n.platform', 'n.height', 'n.agent_capabilities', selectArtifactKind(binary_name)])
     .select((eb) =>
       eb
         .and([eb('c.id', 'is not', null), eb('c.result_taken_at', 'is', null)])
@@ -185,7 +189,7 @@ async function sendStageCommand(tx: Db, sources: NodeStepSources, { rollout, nod
   const operation = goal === 'unstaged' ? 'UNSTAGE' : 'STAGE';
   const attempt = attemptId(rollout.id, node.node_id, node.attempt_count + 1);
   const settings = await loadCommandSettings(sources.chains, rollout);
-  const target = artifactFor(targetArtifacts(rollout), node.platform);
+  const target = artifactFor(targetArtifacts(rollout), node);
   const configs = (await sources.renderConfigs(tx, rollout, [node.node_id])).get(node.node_id) ?? [];
   const payload = upgradePayload({
     attemptId: attempt,

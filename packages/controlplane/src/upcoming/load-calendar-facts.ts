@@ -161,6 +161,7 @@ async function withTargets(db: Db, rollouts: readonly RolloutFacts[]): Promise<R
 export async function loadFleet(db: Db, chain: string): Promise<FleetComponent[]> {
   const { rows } = await sql<FleetComponent>`
     select n.id as "nodeId", n.node_type as "nodeType", c.binary_name as binary, n.platform, n.height,
+           c.artifact_kind as "artifactKind",
            coalesce(s.binary_version, c.reported_version) as version, c.running_checksum as checksum
       from nodes n
       join node_components c on c.node_id = n.id

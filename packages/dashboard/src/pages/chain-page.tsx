@@ -78,11 +78,8 @@ function Stand({ chain }: { readonly chain: ChainView }) {
         ['Runtime', runtime_type],
         ['Node types', chain.node_types.join(', ')],
         ...chain.binaries.map(
-          ({ name, artifact_kind, known_versions }) =>
-            [
-              name,
-              `${artifact_kind}; known: ${known_versions.map(({ version }) => version).join(', ') || 'none'}`,
-            ] as const,
+          ({ name, known_versions }) =>
+            [name, `known: ${known_versions.map(({ version }) => version).join(', ') || 'none'}`] as const,
         ),
         ['Cooldown', cooldownText(chain.trust)],
         ['Origins', originsText(chain.trust)],

@@ -259,6 +259,10 @@ export const WAITING_REASONS = {
     from: 'targets',
     next: 'Make the host and the chain profile agree, then upgrade the node with another rollout.',
   },
+  no_artifact_for_runtime: {
+    from: 'targets',
+    next: 'Repeat hoodctl upgrade with --replace and both --url and --image, or add the artifact to the manifest.',
+  },
   no_artifact_for_platform: { from: 'targets', next: 'Add an artifact for the platform to the manifest.' },
   agent_outdated: {
     from: 'targets',

@@ -1,4 +1,5 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
+import { type ArtifactKind, keyFor } from '../release/artifact-kind.ts';
 import { bareSha256 } from '../release/checksum.ts';
 import { type SourceRule, sourceRefusal } from '../release/find/upgrade-path.ts';
 import type { NodeState } from '../state/node-state.ts';
@@ -22,6 +23,8 @@ export type ConfigHashes = Readonly<Record<string, string>>;
 export interface ComponentFacts {
   /** `systemd`, `docker`, `process` or a later one; compared, never interpreted. */
   readonly runtimeType: string;
+  /** Omitted: a file. */
+  readonly artifactKind?: ArtifactKind;
   /** SHA-256 of the running executable or the image's digest, `sha256:` prefix allowed; null when nothing runs. */
   readonly runningDigest: string | null;
   /** Hashes of the config files now on the host, as far as known. */
@@ -73,6 +76,8 @@ export interface RolloutTargetFacts {
   readonly targetDigests: readonly string[];
   /** The platforms that have an artifact; null when one artifact serves all. */
   readonly platforms: readonly string[] | null;
+  /** The kind of the artifact that this node would get; omitted if there is none. */
+  readonly artifactKind?: ArtifactKind | undefined;
   /** Hashes of the config files as they would be rendered for this node; empty without config changes. */
   readonly targetConfigHashes: ConfigHashes;
   /** The upgrade edits keys or arguments. Only the host can tell whether that changes anything. */
@@ -123,7 +128,11 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
     const { runtimeType: actual } = component;
     return reason('runtime_mismatch', { binary: target.binaryName, actual, wanted: target.runtimeType });
   }
-  if (target.platforms !== null && (node.platform === null || !target.platforms.includes(node.platform))) {
+  const { artifactKind = 'file', runtimeType: runtime } = component;
+  if ((target.artifactKind ?? artifactKind) !== artifactKind) {
+    return reason('no_artifact_for_runtime', { binary: target.binaryName, runtime, kind: artifactKind });
+  }
+  if (target.platforms !== null && keyFor(target.platforms, { platform: node.platform, artifactKind }) === undefined) {
     const known = target.platforms.join(', ');
     return reason('no_artifact_for_platform', { platform: node.platform ?? 'an unknown platform', known });
   }

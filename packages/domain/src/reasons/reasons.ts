@@ -240,6 +240,10 @@ export const REASONS = {
     severity: 'warning',
     sentence: 'The host runs {binary} under {actual}, but the chain profile specifies {wanted}.',
   },
+  no_artifact_for_runtime: {
+    severity: 'warning',
+    sentence: 'The node runs {binary} under {runtime}, and the upgrade has no {kind} for it.',
+  },
   no_artifact_for_platform: {
     severity: 'warning',
     sentence: 'The node runs on {platform}, and the upgrade has artifacts for {known} only.',

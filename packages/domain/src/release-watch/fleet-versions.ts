@@ -5,6 +5,8 @@ import type { UpgradeAnnouncement } from '../upcoming/upgrade-announcement.ts';
 export interface FleetVersions {
   readonly versions: readonly string[];
   readonly platforms: readonly string[];
+  /** Present if any node is a container: what `keysNeededBy` gives. */
+  readonly keysWithImages?: readonly string[];
 }
 
 /** Why a source cannot tell which of its versions are new; null if it can. */

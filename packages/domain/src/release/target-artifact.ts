@@ -1,3 +1,5 @@
+import { type ArtifactTaker, keyFor } from './artifact-kind.ts';
+
 /** What a node downloads: a URL, its checksum, and the archive member to install. */
 export interface TargetArtifact {
   readonly url: string;
@@ -42,10 +44,10 @@ export type TargetArtifacts =
   | { readonly kind: 'by_platform'; readonly artifacts: Readonly<Record<string, TargetArtifact>> };
 
 /** The artifact for a node; null when there is none for its platform, or the platform is not known. */
-export function artifactFor(targets: TargetArtifacts, platform: string | null): TargetArtifact | null {
+export function artifactFor(targets: TargetArtifacts, node: ArtifactTaker): TargetArtifact | null {
   if (targets.kind === 'one') return targets.artifact;
-  if (platform === null || !Object.hasOwn(targets.artifacts, platform)) return null;
-  return targets.artifacts[platform] ?? null;
+  const key = keyFor(Object.keys(targets.artifacts), node);
+  return key === undefined ? null : (targets.artifacts[key] ?? null);
 }
 
 /**

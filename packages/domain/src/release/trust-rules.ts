@@ -1,4 +1,5 @@
 import { isAllowedOrigin } from './allowed-origin.ts';
+import { artifactKindOf } from './artifact-kind.ts';
 import { isUploadUrl, UPLOADS_ORIGIN } from './stored-file.ts';
 
 /** What a chain's files require of a release before it is installed. */
@@ -92,7 +93,7 @@ export function foreignArtifacts<Artifact extends TrustedArtifact>(
 ): Artifact[] {
   const { allowedOrigins } = rules;
   if (allowedOrigins === null) return [];
-  return artifacts.filter(({ url }) => !isAllowedOrigin(url, artifactKind, allowedOrigins));
+  return artifacts.filter(({ url }) => !isAllowedOrigin(url, artifactKindOf(url, artifactKind), allowedOrigins));
 }
 
 /** Why an artifact that `foreignArtifacts` returned is refused. */

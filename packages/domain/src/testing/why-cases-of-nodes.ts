@@ -88,6 +88,9 @@ export const NODE_CASES = {
   node_type_mismatch: leftOut(reason('node_type_mismatch', { actual: 'full', wanted: 'validator' })),
   binary_missing: leftOut(reason('binary_missing', { binary: 'cometbft' })),
   runtime_mismatch: leftOut(reason('runtime_mismatch', { binary: 'cometbft', actual: 'process', wanted: 'docker' })),
+  no_artifact_for_runtime: leftOut(
+    reason('no_artifact_for_runtime', { binary: 'cometbft', runtime: 'docker', kind: 'image' }),
+  ),
   no_artifact_for_platform: leftOut(
     reason('no_artifact_for_platform', { platform: 'linux/arm64', known: 'linux/amd64' }),
   ),

@@ -1,4 +1,5 @@
 import type { NodeTypes } from '../node/node-types.ts';
+import type { ArtifactTaker } from '../release/artifact-kind.ts';
 import type { RolloutStatus } from '../state/rollout-status.ts';
 import type { CancelCause, UpcomingState } from './upcoming-state.ts';
 import type { AnnouncementStatus, RecordedAnnouncement } from './upgrade-announcement.ts';
@@ -42,11 +43,10 @@ export interface RolloutTarget {
 }
 
 /** One component of one node. */
-export interface FleetComponent {
+export interface FleetComponent extends ArtifactTaker {
   readonly nodeId: string;
   readonly nodeType: string;
   readonly binary: string;
-  readonly platform: string | null;
   readonly version: string | null;
   readonly checksum: string | null;
   readonly height: number | null;

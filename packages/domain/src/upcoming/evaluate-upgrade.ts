@@ -1,4 +1,5 @@
 import { hasNodeType, inUpgradeOrder } from '../node/node-types.ts';
+import { artifactKindOf, keyFor } from '../release/artifact-kind.ts';
 import { isPrerelease } from '../release/import/version-text.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import {
@@ -156,12 +157,12 @@ function concernedNodes(
 
 function platformGaps(draft: ChosenDraft | null, nodes: readonly FleetComponent[]): UpgradeProblem[] {
   if (draft === null) return [];
-  return [...new Set(nodes.flatMap(({ platform }) => platform ?? []))]
-    .filter((platform) => !draft.files.some((file) => file.platform === platform))
-    .sort()
-    .map((platform) => ({
-      code: 'platform_missing',
-      message: `The draft has no file for the nodes on ${platform}.`,
-      stops: false,
-    }));
+  const kinds = new Map(draft.files.map(({ platform, url }) => [platform, artifactKindOf(url)]));
+  const keys = [...kinds.keys()];
+  const messages = nodes.flatMap((node) => {
+    const kind = node.artifactKind ?? 'file';
+    if (node.platform === null || kinds.get(keyFor(keys, node) ?? '') === kind) return [];
+    return `The draft has no ${kind} for the ${kind === 'image' ? 'containers' : 'nodes'} on ${node.platform}.`;
+  });
+  return [...new Set(messages)].sort().map((message) => ({ code: 'platform_missing', message, stops: false }));
 }

@@ -5,7 +5,7 @@ import type { Db } from '../../db/database.ts';
 import { PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
 import type { PreparedRollout } from '../../rollouts/create/prepare-rollout.ts';
 import { targetSpecOf } from '../../rollouts/create/survey-fleet.ts';
-import { targetArtifacts } from '../../rollouts/release/target-artifacts.ts';
+import { selectArtifactKind, targetArtifacts } from '../../rollouts/release/target-artifacts.ts';
 import { loadCommandSettings, upgradePayload } from '../../rollouts/release/upgrade-command.ts';
 import type { TargetSources } from '../../rollouts/targets/evaluate-targets.ts';
 
@@ -35,7 +35,7 @@ export async function preflightCommands(
   const withLines = new Set(nodeIds.slice(0, HOSTS_WITH_DIFFS));
   const commands = new Map<string, PreflightCommand & { readonly nodeIds: string[] }>();
   for (const { id, ...node } of await loadNodes(db, rollout.binary_name, nodeIds)) {
-    const { platform, config_hashes, ...previous } = node;
+    const { config_hashes, ...previous } = node;
     const rendered = configs.get(id) ?? [];
     const withDiffs = withLines.has(id);
     const key = JSON.stringify([node, withDiffs, rendered.map(({ checksum }) => checksum)]);
@@ -52,7 +52,7 @@ export async function preflightCommands(
             ...previous,
             node_id: id,
             attempt_direction: 'upgrade',
-            target_artifact: artifactFor(targets, platform),
+            target_artifact: artifactFor(targets, node),
           },
           configs: rendered.map(({ path, content }) => ({ path, content })),
           lastWritten: (config_hashes ?? {}) as Record<string, string>,
@@ -75,6 +75,7 @@ function loadNodes(db: Db, binaryName: string, nodeIds: readonly string[]) {
     .select([
       'n.id',
       'n.platform',
+      selectArtifactKind(binaryName),
       's.config_hashes',
       's.binary_version as previous_version',
       's.binary_url as previous_binary_url',

@@ -3,7 +3,7 @@ import { artifactFor, type TargetArtifact } from '@hoodcloud/domain/release/targ
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { json } from '../../db/json.ts';
-import { targetArtifacts } from '../release/target-artifacts.ts';
+import { selectArtifactKind, targetArtifacts } from '../release/target-artifacts.ts';
 import { transitionRolloutNodes } from '../store/rollout-node-transition.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 import { refreshPreviousVersions } from '../store/target-rows.ts';
@@ -60,12 +60,12 @@ async function byArtifact(
   nodeIds: readonly string[],
 ): Promise<Map<TargetArtifact | null, readonly string[]>> {
   const nodes = await tx
-    .selectFrom('nodes')
-    .select(['id', 'platform'])
+    .selectFrom('nodes as n')
+    .select(['id', 'platform', selectArtifactKind(rollout.binary_name)])
     .where('id', '=', sql<string>`any(${nodeIds}::uuid[])`)
     .execute();
   const targets = targetArtifacts(rollout);
-  const chosen = nodes.map(({ id, platform }) => ({ id, artifact: artifactFor(targets, platform) }));
+  const chosen = nodes.map((node) => ({ id: node.id, artifact: artifactFor(targets, node) }));
   const groups = groupsOf(chosen, ({ artifact }) => artifact);
   return new Map(groups.map((alike) => [alike[0].artifact, alike.map(({ id }) => id)]));
 }

@@ -44,6 +44,7 @@ const HOPELESS: readonly Reason['code'][] = [
   'node_quarantined',
   'binary_missing',
   'no_artifact_for_platform',
+  'no_artifact_for_runtime',
   'internal_error',
 ];
 

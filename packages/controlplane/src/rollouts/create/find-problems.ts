@@ -3,6 +3,7 @@ import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-req
 import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { covers } from '@hoodcloud/domain/policy/policy-scope';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { type ArtifactKind, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { selectorText } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { certainRefusals } from '@hoodcloud/domain/rollout/validation/host-refusals';
 import type { RuledArtifact } from '@hoodcloud/domain/rollout/validation/rollout-rule-input';
@@ -29,22 +30,41 @@ export async function findProblems(
 ): Promise<FieldError[]> {
   const { nodes, power } = fleet;
   const eligible = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible').map((node) => node.id);
+  const artifactKind = await kindToRequire(db, draft);
   return [
     ...draft.problems,
     ...nodeProblems(draft.request, nodes),
     ...(await stageProblems(chains, draft)),
     ...canaryProblems(draft.request, nodes),
     ...fleet.sizeProblems,
-    ...brokenRules(draft, nodes, fleet.claim === null ? fleet.activeOwner : null),
+    ...brokenRules({ ...draft, artifactKind }, nodes, fleet.claim === null ? fleet.activeOwner : null),
     ...claimProblems(fleet.claim),
     ...certainRefusals(
-      { artifacts: ruledArtifacts(draft), artifactKind: draft.artifactKind },
+      { artifacts: ruledArtifacts(draft), artifactKind },
       draft.configChanges.map(({ path }) => path),
     ),
     ...(await uploadProblems(db, downloadsOf(targetArtifacts(draft.upgrade)))),
     ...haltHeightProblems(draft, fleet.configs),
     ...(power === null ? [] : await quorumProblems(db, power, draft, eligible, id)),
   ];
+}
+
+/** A kind that neither the profile nor any node of the chain has is a mistake in the address. */
+async function kindToRequire(
+  db: Db,
+  { artifactKind, expectedKind, request, upgrade }: RolloutDraft,
+): Promise<ArtifactKind> {
+  if (artifactKind === expectedKind || Object.keys(upgrade.artifacts ?? {}).some(isImageKey)) return artifactKind;
+  const taker = await db
+    .selectFrom('node_components as c')
+    .innerJoin('nodes as n', 'n.id', 'c.node_id')
+    .select('c.artifact_kind')
+    .where('n.chain_profile_id', '=', request.chain_profile_id)
+    .where('c.binary_name', '=', upgrade.binary_name)
+    .where('c.artifact_kind', '=', artifactKind)
+    .limit(1)
+    .executeTakeFirst();
+  return taker?.artifact_kind ?? expectedKind;
 }
 
 /** Nodes that a fork halts leave the quorum regardless of the rollout, so their share needs no acknowledgement. */

@@ -9,7 +9,7 @@ import { insertRolloutRow } from '../store/rollout-updates.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
 
 /** A draft that has passed validation. */
-export type AcceptedDraft = Omit<RolloutDraft, 'problems' | 'trust' | 'hazards'>;
+export type AcceptedDraft = Omit<RolloutDraft, 'problems' | 'trust' | 'hazards' | 'expectedKind'>;
 
 export interface NewRollout {
   readonly id: string;

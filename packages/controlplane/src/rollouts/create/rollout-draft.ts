@@ -4,8 +4,8 @@ import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contrac
 import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
 import type { Claimant } from '@hoodcloud/domain/fork/chain-claim';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
+import { type ArtifactKind, artifactKindOf, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
-import type { ArtifactKind } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import type { StoredConfigChange } from '../../config-rendering/stored-config-change.ts';
 import { trustRulesOf } from '../../manifests/chain-start.ts';
 import { ConfigFileNotFoundError, UnsafeNameError } from '../../manifests/config-dir.ts';
@@ -24,7 +24,10 @@ import { defineUpgrade, type RolloutFiles, type UpgradeFacts, type WantedChange 
 export interface RolloutDraft {
   readonly request: CreateRolloutRequest;
   readonly upgrade: UpgradeFacts;
+  /** `file` if it has both kinds. */
   readonly artifactKind: ArtifactKind;
+  /** The kind in the chain's profile. */
+  readonly expectedKind: ArtifactKind;
   readonly healthWaitMs: number;
   /** The chain profile requires a second person for a breaking migration. */
   readonly twoPersonApproval: boolean;
@@ -53,7 +56,8 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
   const preset = presetOf(profile, wanted.binary_name ?? '');
   const upgrade = await withSourceRules(files, body, { ...wanted, hooks }, preset?.required_steps);
   const binary = profile.binaries.find(({ name }) => name === upgrade.binary_name);
-  const artifactKind = binary?.artifact_kind ?? 'file';
+  const expectedKind = binary?.artifact_kind ?? 'file';
+  const artifactKind = artifactKindOf(upgrade.target_binary_url ?? '', expectedKind);
   const configs = await readTemplates(files, profile, changes);
   const runtime = await files.chains.runtime(request.chain_profile_id);
   const trust = trustRulesOf(profile, runtime, upgrade.binary_name ?? '');
@@ -61,6 +65,7 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
     request,
     upgrade,
     artifactKind,
+    expectedKind,
     healthWaitMs: request.health_wait_ms ?? profile.health.health_wait_seconds * 1000,
     twoPersonApproval: needsSecondPerson,
     // A fork has no canaries to approve, so the second person approves its start.
@@ -90,7 +95,8 @@ function signatureProblems(
   artifactKind: ArtifactKind,
 ): readonly FieldError[] {
   if (!signatureRequired) return [];
-  if (artifactKind === 'file') return missingSignatures(targetArtifacts(upgrade));
+  const hasImage = artifactKind === 'image' || Object.keys(upgrade.artifacts ?? {}).some(isImageKey);
+  if (!hasImage) return missingSignatures(targetArtifacts(upgrade));
   const message = `Image signatures are not verified; the digest pins the image. Set "policy: off" for ${upgrade.binary_name} under binaries in the chain's runtime.yaml.`;
   return [{ field: 'binary_name', code: 'signature_unsupported', message }];
 }

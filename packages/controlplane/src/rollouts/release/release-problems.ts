@@ -1,22 +1,22 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import type { ArtifactKind } from '@hoodcloud/domain/release/artifact-kind';
+import { requiredKind } from '@hoodcloud/domain/rollout/validation/rollout-rule-input';
 import { releaseSpecOf } from './release-spec.ts';
 import { fieldsOf, type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
 
-/** Reports fields that do not fit the component's kind of artifact, which only the chain's profile knows. */
-export function releaseProblems(
-  release: NamedArtifacts & { readonly binary_name: string | null },
-  artifactKind: 'file' | 'image',
-): FieldError[] {
+/** Reports fields that fit none of the release's kinds of artifact. */
+export function releaseProblems(release: NamedArtifacts, artifactKind: ArtifactKind): FieldError[] {
   const { layout, container_args } = releaseSpecOf(release);
-  if (artifactKind === 'file') {
-    const message = `${release.binary_name} is a file in the chain's profile, so it has no container: remove "container".`;
+  const images = fieldsOf(targetArtifacts(release)).filter((one) => requiredKind(one, artifactKind) === 'image');
+  if (images.length === 0) {
+    const message = 'The upgrade has no image, so it changes no container: remove "container".';
     return container_args ? [{ field: 'container', code: 'not_for_a_file', message }] : [];
   }
-  const withFiles = fieldsOf(targetArtifacts(release)).filter(({ artifact }) => artifact.files !== undefined);
+  const withFiles = images.filter(({ artifact }) => artifact.files !== undefined);
   const fields = withFiles.map(({ field }) => (field === null ? 'target_files' : `${field}.files`));
-  return [...(layout ? ['layout'] : []), ...fields].map((field) => ({
+  return [...(layout && artifactKind === 'image' ? ['layout'] : []), ...fields].map((field) => ({
     field,
     code: 'not_for_an_image',
-    message: `${release.binary_name} is an image in the chain's profile, which is installed whole: remove "${field}".`,
+    message: `An image is installed whole: remove "${field}".`,
   }));
 }

@@ -2,6 +2,7 @@ import { type WireConfigEdit, wireConfigEdit, wireHaltConfig } from '@hoodcloud/
 import { type WireArgsChange, wireArgsChange } from '@hoodcloud/contracts/files/container-change';
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import type { CheckpointMode } from '@hoodcloud/domain/plan/checkpoint-policy';
+import type { ArtifactKind } from '@hoodcloud/domain/release/artifact-kind';
 import type { SourceRule } from '@hoodcloud/domain/release/find/upgrade-path';
 import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 
@@ -57,7 +58,7 @@ export function releaseSpecOf({ release_spec }: WithReleaseSpec): ReleaseSpec {
 }
 
 /** How many changes the upgrade makes whose result only the host can compute: edited files and container arguments. */
-export function countHostEdits(release: WithReleaseSpec): number {
+export function countHostEdits(release: WithReleaseSpec, onNodesOf?: ArtifactKind): number {
   const { config_edits = [], container_args } = releaseSpecOf(release);
-  return config_edits.length + (container_args ? 1 : 0);
+  return config_edits.length + (container_args && onNodesOf !== 'file' ? 1 : 0);
 }

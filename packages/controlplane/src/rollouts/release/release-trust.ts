@@ -1,4 +1,5 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import type { ArtifactKind } from '@hoodcloud/domain/release/artifact-kind';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import {
   foreignArtifacts,
@@ -7,7 +8,6 @@ import {
   type TrustFacts,
   type TrustRules,
 } from '@hoodcloud/domain/release/trust-rules';
-import type { ArtifactKind } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { downloadsOf, type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';

@@ -1,6 +1,8 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import { type ArtifactKind, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import type { ArtifactSignature, TargetArtifact, TargetArtifacts } from '@hoodcloud/domain/release/target-artifact';
+import { type AliasedRawBuilder, type Expression, sql } from 'kysely';
 import { releaseSpecOf, type WithReleaseSpec } from './release-spec.ts';
 
 /** How manifests, requests and the column `rollouts.artifacts` write artifacts by platform. */
@@ -23,7 +25,7 @@ export function targetArtifacts(named: NamedArtifacts): TargetArtifacts {
     return {
       kind: 'by_platform',
       artifacts: Object.fromEntries(
-        entries.map(([name, one]) => [name, { ...artifactOf(one), ...(layout && { layout }) }]),
+        entries.map(([name, one]) => [name, { ...artifactOf(one), ...(layout && !isImageKey(name) && { layout }) }]),
       ),
     };
   }
@@ -40,9 +42,10 @@ export function targetArtifacts(named: NamedArtifacts): TargetArtifacts {
   };
 }
 
-/** Fills the `target_…` fields from the first per-platform artifact, so that they are never empty. */
+/** Fills the `target_…` fields from the first per-platform artifact, a file before an image, so that they are never empty. */
 export function firstOf(artifacts: WrittenArtifacts): Omit<NamedArtifacts, 'release_spec'> {
-  const first = Object.values(artifacts)[0];
+  const entries = Object.entries(artifacts);
+  const first = (entries.find(([key]) => !isImageKey(key)) ?? entries[0])?.[1];
   return {
     target_binary_url: first?.url ?? null,
     target_binary_checksum: first?.checksum ?? '',
@@ -50,6 +53,14 @@ export function firstOf(artifacts: WrittenArtifacts): Omit<NamedArtifacts, 'rele
     target_artifact_signature: first?.signature ?? null,
     artifacts,
   };
+}
+
+/** Selects the kind of artifact that a component of the node `n` takes; null if the node has no such component. */
+export function selectArtifactKind(
+  binaryName: string | Expression<string>,
+): AliasedRawBuilder<ArtifactKind | null, 'artifactKind'> {
+  return sql<ArtifactKind | null>`(select artifact_kind from node_components
+    where node_id = n.id and binary_name = ${binaryName})`.as('artifactKind');
 }
 
 /** Every artifact with the field that names it, for messages. */

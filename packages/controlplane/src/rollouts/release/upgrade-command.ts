@@ -20,6 +20,7 @@ import { encodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-
 import { type ActionBudgets, scheduleToCloseMs } from '@hoodcloud/domain/attempt/activity-timeouts';
 import type { Fork } from '@hoodcloud/domain/fork/fork';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import { type ArtifactKind, artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
 import {
   contentsOf,
   installedChecksumOf,
@@ -221,7 +222,9 @@ export function upgradePayload(input: CommandInput): Buffer {
   const wanted = wantedVersion(rollout, row);
   const isUpgrade = row.attempt_direction === 'upgrade';
   const isArmed = (rollout.activation ?? 'rollout') !== 'rollout';
-  const isSdkFork = input.isSdkApplication && isUpgrade && rollout.artifact_kind === 'file' && isArmed;
+  // A rollback may have no URL of its own, and has the kind of the upgrade that it reverts.
+  const kind = artifactKindOf((row.target_artifact as TargetArtifact | null)?.url ?? '', rollout.artifact_kind);
+  const isSdkFork = input.isSdkApplication && isUpgrade && kind === 'file' && isArmed;
   const dryStart = dryStartOf(input.runtime, rollout.binary_name, isSdkFork);
   // One URL cannot bring back a release of several files, so only the host's backups may.
   const url = !isUpgrade && wanted.contents !== null ? '' : wanted.url;
@@ -235,7 +238,7 @@ export function upgradePayload(input: CommandInput): Buffer {
     binaryName: rollout.binary_name,
     sourceVersion: (isUpgrade ? row.previous_version : rollout.target_version) ?? 'unknown',
     targetVersion: wanted.version,
-    artifact: wireArtifact(rollout.artifact_kind, { ...wanted, url }, wanted.installedChecksum),
+    artifact: wireArtifact(kind, { ...wanted, url }, wanted.installedChecksum),
     signaturePolicy: wireSignatures(input.runtime, rollout.binary_name),
     ...(dryStart && { dryStart: { args: [...dryStart.args], timeoutMs: dryStart.timeoutMs } }),
     configFiles: input.configs.map((config) => ({
@@ -249,7 +252,7 @@ export function upgradePayload(input: CommandInput): Buffer {
     showDrift: input.runtime?.show_config_drift === 'diff',
     budgets: wireBudgets(input.runtime, input.stableMs),
     ...(isUpgrade
-      ? forNewVersion(rollout, input, input.lastWritten)
+      ? forNewVersion(rollout, kind, input, input.lastWritten)
       : { undoesAttemptId: input.undoesAttemptId ?? '', hooks: wireHooks(input.rollbackHooks ?? []) }),
     ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
     ...(checkpoint && { checkpoint: { ...checkpoint, timeoutMs } }),
@@ -276,7 +279,7 @@ export function capabilitiesFor(
       ...(checkpoint && { checkpoint }),
       artifact: wireArtifact('file', artifact, null),
       signaturePolicy: wireSignatures(settings.runtime, rollout.binary_name),
-      ...forNewVersion(rollout, settings, {}),
+      ...forNewVersion(rollout, artifactKindOf(artifact.url), settings, {}),
     }),
   );
 }
@@ -292,6 +295,7 @@ function forNewVersion(
     readonly skip_validation?: boolean;
     readonly migration_type?: string | null;
   },
+  kind: ArtifactKind,
   { healthProbes, preset }: CommandSettings,
   lastWritten: CommandInput['lastWritten'],
 ): NewVersionFields {
@@ -308,7 +312,7 @@ function forNewVersion(
     presetFreeBytes: usesPreset ? bytes(preset?.migration_free_space_gb) : 0n,
     configEdits: config_edits.map(wireEdit),
     ...(halt_config && { haltConfig: wireEdit(halt_config) }),
-    ...(container_args && { containerArgs: container_args }),
+    ...(container_args && kind === 'image' && { containerArgs: container_args }),
     // Without a health check no series is required, but an activation may still read its height from a probe.
     ...(healthProbes && {
       healthProbes: rollout.skip_validation ? { ...healthProbes, requiredSeries: [] } : healthProbes,

@@ -6,6 +6,7 @@ import {
 } from '@hoodcloud/domain/node/eligibility';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
 import {
   artifactFor,
   type InstalledFrom,
@@ -116,9 +117,9 @@ async function evaluateComponent(
   );
   const configs = await sources.renderConfigs(db, spec, nodeIds);
   const nodeTypes = nodeTypesOf(spec);
-  const editsOnHost = countHostEdits(spec) > 0;
   return fleet.map((facts) => {
-    const artifact = artifactFor(targets, facts.platform);
+    const artifactKind = facts.component?.artifactKind ?? 'file';
+    const artifact = artifactFor(targets, { platform: facts.platform, artifactKind });
     const digest = artifact && installedChecksumOf(artifact, installed.get(facts.nodeId));
     const target: RolloutTargetFacts = {
       rolloutId: spec.id,
@@ -129,10 +130,11 @@ async function evaluateComponent(
       // The chain's runtime type applies to its nodes; the agent is always a systemd unit.
       runtimeType: spec.binary_name === AGENT_BINARY_NAME ? null : (runtime?.runtime?.type ?? null),
       targetDigests: digest === null ? [] : [digest],
-      editsOnHost,
+      editsOnHost: countHostEdits(spec, artifactKind) > 0,
       sourceRules: releaseSpecOf(spec).source_rules ?? [],
       capabilities: (artifact && needed.get(artifact)) ?? [],
       platforms,
+      artifactKind: artifact ? artifactKindOf(artifact.url, artifactKind) : undefined,
       targetConfigHashes: Object.fromEntries(
         (configs.get(facts.nodeId) ?? []).map(({ path, checksum }) => [path, checksum]),
       ),

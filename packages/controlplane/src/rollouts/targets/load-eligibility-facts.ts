@@ -155,6 +155,7 @@ function componentFacts(group: TargetGroup, at: number): ComponentFacts | null {
   if (group.runtime_type === null) return null;
   return {
     runtimeType: group.runtime_type,
+    ...(group.artifact_kind === 'image' && { artifactKind: 'image' }),
     runningDigest: group.running_checksum,
     configHashes: group.config_checksums[at] ?? {},
   };

@@ -1,6 +1,7 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
+import { keysNeededBy } from '@hoodcloud/domain/release/artifact-kind';
 import type { FleetVersions } from '@hoodcloud/domain/release-watch/fleet-versions';
 import type { UpgradeAnnouncement, UpgradeSource } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import type { Db } from '../../db/database.ts';
@@ -136,5 +137,8 @@ async function fleetVersions(db: Db, { chain, binary }: Watch): Promise<FleetVer
   return {
     versions: distinct(nodes.map(({ version }) => version)),
     platforms: platforms.length > 0 ? platforms : ['linux/amd64'],
+    ...(nodes.some(({ artifactKind, platform }) => artifactKind === 'image' && platform) && {
+      keysWithImages: keysNeededBy(nodes),
+    }),
   };
 }

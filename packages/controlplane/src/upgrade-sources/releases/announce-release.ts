@@ -3,6 +3,7 @@ import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
 import type { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
 import type { ResolvedArtifact } from '@hoodcloud/contracts/releases/release-question';
 import { resolveRelease } from '@hoodcloud/contracts/releases/resolve-release';
+import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
 import { releasedAt } from '@hoodcloud/domain/release/find/latest-release';
 import { memberMissing } from '@hoodcloud/domain/release-watch/draft-gaps';
 import { NOTHING_SEEN, type SeenAssets, seeAssets } from '@hoodcloud/domain/release-watch/seen-assets';
@@ -19,7 +20,6 @@ import type { Watch } from '../polling/source-loop.ts';
 /** A component whose releases are followed. Its subject is the repository. */
 export interface ReleaseWatch extends Watch {
   readonly releases: ReleaseSource;
-  readonly isImage: boolean;
   readonly prereleases: boolean;
 }
 
@@ -34,6 +34,7 @@ export interface ReleasePoll {
   readonly access: SourceAccess;
   readonly watch: ReleaseWatch;
   readonly platforms: readonly string[];
+  readonly hasImages: boolean;
 }
 
 export interface AnnouncedRelease {
@@ -55,7 +56,7 @@ export async function announceRelease(
   const { watch, platforms } = poll;
   const { published, version, prerelease } = release;
   const inputs = createHash('sha256')
-    .update(JSON.stringify([published.assets, watch.releases, watch.isImage, platforms]))
+    .update(JSON.stringify([published.assets, watch.releases, poll.hasImages, platforms]))
     .digest('hex');
   const known = { draft: before.announcement?.draft ?? null, problems: before.announcement?.problems ?? [] };
   const seenBefore = before.memory?.seen ?? NOTHING_SEEN;
@@ -92,11 +93,11 @@ interface Drafted {
 
 /** Downloads nothing. The files of the releases that the calendar lists are read and verified afterwards. */
 async function draftRelease(
-  { access, watch, platforms }: ReleasePoll,
+  { access, watch, platforms, hasImages }: ReleasePoll,
   { published }: ComponentRelease,
   before: SeenAssets,
 ): Promise<Drafted> {
-  const { releases: source, binary, isImage } = watch;
+  const { releases: source, binary } = watch;
   const answer = await resolveRelease(access, {
     source,
     binary,
@@ -104,7 +105,7 @@ async function draftRelease(
     published,
     platforms: platforms.map((platform) => ({ platform })),
     depth: 'look_up',
-    container: isImage ? {} : undefined,
+    container: hasImages ? {} : undefined,
     allowPrerelease: true,
   });
   const downloads = answer.artifacts.flatMap((one) => [one, ...one.files]);
@@ -113,8 +114,8 @@ async function draftRelease(
   const files = answer.artifacts.map((artifact) => draftFile(artifact, problems));
   const failure = answer.problems.find(({ code }) => code === 'release_unreadable')?.cause;
   // Files that are not on GitHub can appear without a change to the release.
-  const isVerifiable = downloads.every(({ checksum, signature }) =>
-    source.signature && !isImage ? signature : checksum,
+  const isVerifiable = downloads.every(({ url, checksum, signature }) =>
+    source.signature && artifactKindOf(url) === 'file' ? signature : checksum,
   );
   const isWhole = answer.problems.length === 0 && isVerifiable && downloads.length > 0;
   return {
@@ -124,7 +125,7 @@ async function draftRelease(
       before,
       published.assets.filter(({ name }) => downloads.some((one) => one.name === name)),
     ),
-    isSettled: !failure && (isWhole || (!isImage && source.base_url === undefined)),
+    isSettled: !failure && (isWhole || (!hasImages && source.base_url === undefined)),
     failure,
   };
 }

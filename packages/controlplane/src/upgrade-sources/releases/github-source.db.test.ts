@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { AutomaticChain } from '../../testing/automatic/automatic-chain.ts';
 import { binaryOf, SourceLab, sha256Of } from '../../testing/sources/source-lab.ts';
@@ -108,17 +109,27 @@ it('stops a draft whose checksum list contradicts the digest', async () => {
   expect([state, problems[0].code]).toEqual(['needs_binary', 'checksum_disputed']);
 });
 
-it("pins a container's image once it is pushed", async () => {
-  const image = `${new URL(lab.github.origin).host}/org/node`;
+it.each([
+  ['alone', [], ['linux/amd64']],
+  ['beside the file for other nodes', ['systemd'], ['linux/amd64', 'image/amd64']],
+] as const)("pins a container's image once it is pushed, %s", async (_, others, platforms) => {
+  const image = `${new URL(lab.github.origin).host}/${repository}`;
   const releases = { github: repository, image: `${image}:{version}` };
-  const chain = await follow({ binary: { artifact_kind: 'image', releases } });
+  const chain = await follow({ binary: { releases } });
+  const { db } = lab.api.database;
+  await db.updateTable('node_components').set({ runtime_type: 'docker', artifact_kind: 'image' }).execute();
+  for (const runtimeType of others)
+    await insertNode(db, { chain_profile_id: chain, platform: 'linux/amd64', runtimeType });
   publish('v1.0.1');
   await lab.poll();
   expect(await states(chain)).toEqual(['v1.0.1 needs_binary']);
   const manifest = Buffer.from('{"schemaVersion":2}');
-  lab.github.file('/v2/org/node/manifests/1.0.1', manifest);
+  lab.github.file(`/v2/${repository}/manifests/1.0.1`, manifest);
   await lab.poll();
-  expect((await lab.calendar(chain))[0].draft?.files).toMatchObject([{ url: `${image}@${sha256Of(manifest)}` }]);
+  const [{ draft, problems }] = await lab.calendar(chain);
+  expect(draft?.files.map(({ platform }) => platform)).toEqual(platforms);
+  expect(draft?.files.at(-1)?.url).toBe(`${image}@${sha256Of(manifest)}`);
+  expect(problems).toEqual([]);
 });
 
 it('starts a signed release by policy, but never an unsigned or replaced one', async () => {

@@ -1,3 +1,4 @@
+import { isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import type { PublishedRelease } from '@hoodcloud/domain/release/find/published-release';
 import { isAhead, whyNotComparable } from '@hoodcloud/domain/release-watch/fleet-versions';
@@ -28,11 +29,10 @@ export function githubSource(access: SourceAccess): PolledSource<ReleaseWatch> {
   return {
     source: 'github',
     watchesOf: (chain, { watch, binaries }) =>
-      binaries.flatMap(({ name: binary, releases, artifact_kind }) => {
+      binaries.flatMap(({ name: binary, releases }) => {
         if (!watch?.releases || releases?.github === undefined) return [];
         const { prereleases, poll_seconds: pollSeconds } = watch.releases;
-        const isImage = artifact_kind === 'image';
-        return [{ chain, binary, subject: releases.github, pollSeconds, releases, isImage, prereleases }];
+        return [{ chain, binary, subject: releases.github, pollSeconds, releases, prereleases }];
       }),
     open: (repository) => {
       const list = access.github.list(repository, MAX_PAGES);
@@ -41,9 +41,19 @@ export function githubSource(access: SourceAccess): PolledSource<ReleaseWatch> {
         read[index] ??= list.next().then(({ done, value }) => (done ? null : value));
         return read[index];
       };
-      return (watch, state) => pollReleases({ access, watch, platforms: state.fleet.platforms }, state, pages);
+      return (watch, state) => pollReleases({ access, watch, ...wantedBy(state.fleet, watch) }, state, pages);
     },
   };
+}
+
+/** If no image is published, the other nodes still get their draft. The calendar then says that containers lack one. */
+function wantedBy(
+  { platforms, keysWithImages: keys }: WatchState['fleet'],
+  { releases }: ReleaseWatch,
+): Pick<ReleasePoll, 'platforms' | 'hasImages'> {
+  if (keys === undefined) return { platforms, hasImages: false };
+  if (releases.image !== undefined || !keys.some(isImageKey)) return { platforms: keys, hasImages: true };
+  return { platforms: keys.filter((key) => !isImageKey(key)), hasImages: false };
 }
 
 async function pollReleases(poll: ReleasePoll, state: WatchState, pages: Pages): Promise<PollResult> {

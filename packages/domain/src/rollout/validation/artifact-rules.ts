@@ -1,5 +1,5 @@
 import { bareSha256, isPrefixedSha256, isSha256 } from '../../release/checksum.ts';
-import type { RolloutRuleInput, RuledArtifact } from './rollout-rule-input.ts';
+import { type RolloutRuleInput, type RuledArtifact, requiredKind } from './rollout-rule-input.ts';
 import { type Violation, violation } from './violation.ts';
 
 const checksumField = ({ field }: RuledArtifact) => (field === null ? 'target_binary_checksum' : `${field}.checksum`);
@@ -14,7 +14,7 @@ export function checksumGiven({ artifacts, artifactKind }: RolloutRuleInput): Vi
       return [violation(1, 'checksum_missing', field, 'The checksum is empty: give the SHA-256 of the artifact.')];
     }
     // Only rule 2 checks an image's checksum, so that one mistake is reported once.
-    if (artifactKind === 'image' || isSha256(checksum)) return [];
+    if (requiredKind(artifact, artifactKind) === 'image' || isSha256(checksum)) return [];
     const message = `"${checksum}" is not a SHA-256 checksum: give 64 hex digits, with or without the prefix "sha256:".`;
     return [violation(1, 'checksum_malformed', field, message)];
   });
@@ -22,8 +22,8 @@ export function checksumGiven({ artifacts, artifactKind }: RolloutRuleInput): Vi
 
 /** Rule 2: the checksum of an image is a digest with its prefix. */
 export function imageChecksumPrefixed({ artifacts, artifactKind }: RolloutRuleInput): Violation[] {
-  if (artifactKind !== 'image') return [];
   return artifacts
+    .filter((artifact) => requiredKind(artifact, artifactKind) === 'image')
     .filter(({ checksum }) => checksum.trim() !== '' && !isPrefixedSha256(checksum))
     .map((artifact) => {
       const message = `"${artifact.checksum}" is not an image digest: give "sha256:" and 64 hex digits.`;
@@ -36,8 +36,8 @@ export function imagePinned({
   artifacts,
   artifactKind,
 }: Pick<RolloutRuleInput, 'artifacts' | 'artifactKind'>): Violation[] {
-  if (artifactKind !== 'image') return [];
   return artifacts.flatMap((artifact) => {
+    if (requiredKind(artifact, artifactKind) !== 'image') return [];
     const { url, checksum } = artifact;
     const field = urlField(artifact);
     const pinned = /@(sha256:[^@]*)$/.exec(url)?.[1];

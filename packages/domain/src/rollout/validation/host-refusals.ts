@@ -1,6 +1,6 @@
 import { plainPath } from '../../release/plain-path.ts';
 import { isUploadUrl } from '../../release/stored-file.ts';
-import type { RolloutRuleInput } from './rollout-rule-input.ts';
+import { type RolloutRuleInput, requiredKind } from './rollout-rule-input.ts';
 
 /** A mistake that every host would refuse. */
 export interface HostRefusal {
@@ -15,7 +15,11 @@ export function certainRefusals(
   configPaths: readonly string[],
 ): HostRefusal[] {
   const badUrls = artifacts.filter(
-    ({ url }) => artifactKind === 'file' && url !== '' && !/^https?:\/\/\S/i.test(url) && !isUploadUrl(url),
+    ({ field, url }) =>
+      requiredKind({ field }, artifactKind) === 'file' &&
+      url !== '' &&
+      !/^https?:\/\/\S/i.test(url) &&
+      !isUploadUrl(url),
   );
   const paths = configPaths.map(plainPath);
   return [

@@ -1,14 +1,17 @@
+import { type ArtifactKind, isImageKey } from '../../release/artifact-kind.ts';
 import type { MigrationType, RolloutStrategyName } from '../../state/rollout-strategy-name.ts';
 import type { BatchOrder } from '../batching/batch-order.ts';
-
-/** The kind of artifact that a node takes. Rules depend on this, never on the runtime. */
-export type ArtifactKind = 'file' | 'image';
 
 /** One artifact and its request field, such as `artifacts.linux/amd64`; null for the specification's own fields. */
 export interface RuledArtifact {
   readonly field: string | null;
   readonly url: string;
   readonly checksum: string;
+}
+
+/** The kind that an artifact has to be: an image under a key such as `image/amd64`, and otherwise the rollout's. */
+export function requiredKind({ field }: Pick<RuledArtifact, 'field'>, ofRollout: ArtifactKind): ArtifactKind {
+  return isImageKey(field?.slice('artifacts.'.length) ?? '') ? 'image' : ofRollout;
 }
 
 /** A rollout that someone wants to create, manifest and defaults filled in. Durations in milliseconds. */

@@ -5,7 +5,7 @@ import type { RolloutRuleInput } from './rollout-rule-input.ts';
 import { breakingIsGuarded, chainIsFree, manifestHashed, versionChanges } from './version-rules.ts';
 import type { Violation } from './violation.ts';
 
-export type { ArtifactKind, RolloutRuleInput } from './rollout-rule-input.ts';
+export type { RolloutRuleInput } from './rollout-rule-input.ts';
 export type { RuleId, Violation } from './violation.ts';
 
 /** The rules of one rollout, in the specification's order; those of a group are in `rollout-rules/group-rules.ts`. */
