@@ -75,6 +75,14 @@ enroll() {
   echo "$token" | "$program" enroll --gateway "$address" --token-file - "$@"
 }
 
+# `hoodctl agent upgrade` prints this line for agents that take no upgrade from the control plane.
+if [ "$*" = --upgrade-agent ]; then
+  [ -x /usr/bin/hoodcloud-agent ] || refuse "this host has no agent in /usr/bin to upgrade"
+  download
+  "$stage/hoodcloud-agent" replace-installed
+  exit
+fi
+
 agent=/usr/bin/hoodcloud-agent
 has_flag() { "$agent" enroll --help | grep -e "$1"; } >/dev/null 2>&1
 if ! { systemctl cat hoodcloud-agent.service >/dev/null 2>&1 && has_flag --token-file; }; then
