@@ -2,7 +2,7 @@ import { isEndedRollout } from '../../state/rollout-status.ts';
 import { purposeOf } from '../gates/start-gate.ts';
 import { type GateSelection, selectStarts } from '../gates/start-gates.ts';
 import type { DecisionContext } from '../snapshot/decision-context.ts';
-import { earliest } from '../snapshot/drain.ts';
+import { earliest, underwayCount } from '../snapshot/drain.ts';
 import type { NodeToRun } from '../snapshot/rollout-decision.ts';
 import { isOffered, wantsAttempt } from '../snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
@@ -77,5 +77,9 @@ export function selectRetries(context: DecisionContext): GateSelection {
   );
   const failed = rows.filter((row) => row.status !== 'skipped').map((row) => ({ row, purpose: 'retry' as const }));
   const skipped = rows.filter((row) => row.status === 'skipped');
-  return selectSkipped(context, skipped, selectStarts(failed, context));
+  const selection = selectSkipped(context, skipped, selectStarts(failed, context));
+  if (rollout.direction === 'upgrade') return selection;
+  // A node whose rollback failed may well be serving, so these retries must not take all of them down together.
+  const room = Math.max(0, rollout.batchSize - underwayCount(context));
+  return { ...selection, chosen: selection.chosen.slice(0, room) };
 }

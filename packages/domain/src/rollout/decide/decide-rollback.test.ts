@@ -230,3 +230,10 @@ describe('the end of a rollback', () => {
     expect(reported(decideNext(snapshot, now))).toBe('finish rolled_back rollback_completed');
   });
 });
+
+test('retries of a rollback that has ended keep to the batch size', () => {
+  const retried = { status: 'failed', attemptDirection: 'rollback', attemptCount: 2, requestedAttempt: 3 } as const;
+  const nodes = ['a', 'b', 'c'].map((nodeId) => aRow(nodeId, retried));
+  const snapshot = aSnapshot({ rollout: { status: 'failed', direction: 'rollback', batchSize: 2 }, nodes });
+  expect(decideNext(snapshot, 0)).toMatchObject({ kind: 'run', nodes: [{ nodeId: 'a' }, { nodeId: 'b' }] });
+});
