@@ -2,6 +2,7 @@ import {
   chmodSync,
   existsSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -59,6 +60,17 @@ it.each([1, 1000])(
     expect(await checkpoints.obstacle('a')).toBeNull();
   },
 );
+
+it.each(['.', 'data'])('stays out of what Cosmovisor copies, with the data directory %s', async (directory) => {
+  writeFiles(home, { 'cosmovisor/genesis/bin/node': '' });
+  const checkpoints = opened({ dataDir: join(home, directory) });
+  await takeCheckpoint(checkpoints, 'a');
+  writeFiles(home, { 'data/state.db/CURRENT': 'new' });
+  await checkpoints.restore('a');
+  expect([readdirSync(join(home, 'data')), read('data/state.db/CURRENT')]).toEqual([['state.db'], 'old']);
+  await checkpoints.delete('a');
+  expect(readdirSync(home)).toEqual(['cosmovisor', 'data']);
+});
 
 it('keeps the data that a restore replaces, and brings it back when a rollback is undone', async () => {
   const old = treeOf(home);

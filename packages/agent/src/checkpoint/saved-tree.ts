@@ -5,7 +5,7 @@ import { errnoOf } from '../errors/agent-error.ts';
 import { syncFolder } from '../host/atomic-file.ts';
 import { callProgram } from '../host/program-call.ts';
 import { inDirectories, lstatIfThere, mirrorDirectory, removeTree, runTool } from './pinned-directory.ts';
-import { type DataDirectory, type DataFile, forEachFile, type Listing, type Volume } from './survey.ts';
+import { type DataDirectory, type DataFile, forEachFile, type Listing, mountPoints, type Volume } from './survey.ts';
 
 /** A file that changed within this time is probably still being written, so it is copied after the stop. */
 const QUIET_MS = 60_000;
@@ -18,7 +18,17 @@ const MOST_SINGLE_FLUSHES = 200;
 
 /** Where a volume keeps an attempt's data: `saved` is the checkpoint, and `replaced` what a restore moved aside. */
 export function storeOf(root: string, attemptId: string, slot: 'saved' | 'replaced' | '' = ''): string {
-  return join(root, '.upgrade-checkpoint', attemptId, slot);
+  const inside = join(root, '.upgrade-checkpoint', attemptId);
+  if (basename(root) !== 'data' || lstatIfThere(inside)) return join(inside, slot);
+  const beside = join(dirname(root), '.upgrade-checkpoint-data', attemptId);
+  return join(lstatIfThere(beside) || canEscapeCosmovisor(root) ? beside : inside, slot);
+}
+
+/** Cosmovisor copies all of `DAEMON_HOME/data` at a fork. Links and renames reach the home only within one mount. */
+function canEscapeCosmovisor(data: string): boolean {
+  const home = dirname(data);
+  if (!lstatIfThere(join(home, 'cosmovisor'))) return false;
+  return lstatIfThere(home)?.dev === lstatIfThere(data)?.dev && !mountPoints().has(data);
 }
 
 /** Whether a copy that is made while the node runs is likely to be current at the stop. */
@@ -75,7 +85,7 @@ export class SavedTree {
       const store = dirname(this.#target);
       for (const path of [dirname(store), store]) await mirrorDirectory(path, top.stats);
       await removeTree(this.#target); // left by an agent that was killed
-      for (const path of [this.#root, dirname(store), store]) await syncFolder(path);
+      for (const path of [dirname(dirname(store)), dirname(store), store]) await syncFolder(path);
     }
     const paths = new Set(directories.map(({ path }) => path));
     for (const path of [...this.#held.keys()].filter((held) => !paths.has(held))) {

@@ -221,7 +221,7 @@ function requireReadableName(directory: string, name: string): void {
 }
 
 /** A bind mount has the device number of its source, so only this list shows it. */
-function mountPoints(): ReadonlySet<string> {
+export function mountPoints(): ReadonlySet<string> {
   const decode = (path: string): string =>
     path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
   return new Set(

@@ -31,6 +31,7 @@ version=$(tail -n 1 /proc/$$/exe)
 [ $version = v1 ] || printf "$version;" >> data/state
 echo "start $version $(cat config/app.toml)" >> events
 trap 'echo "stop $version" >> events; exit 0' TERM
+trap : INT
 [ $version = broken ] && exit 2
 while :; do
   if [ $version = v1 ] && [ -e halt ] && [ -z "$halted" ]; then
@@ -69,13 +70,19 @@ export class CosmovisorHost {
    * The host is removed when the test ends.
    * @param env settings of Cosmovisor
    * @param backupDir `backup_dir`, relative to the home
+   * @param config the text of a file for `--cosmovisor-config`
    */
-  static async start(env: Readonly<Record<string, string>> = {}, backupDir?: string): Promise<CosmovisorHost> {
+  static async start(
+    env: Readonly<Record<string, string>> = {},
+    backupDir?: string,
+    config?: string,
+  ): Promise<CosmovisorHost> {
     const home = await mkdtemp(join(tmpdir(), 'hoodcloud-cosmovisor-'));
     const files = {
       ...COMMANDS,
       'config/app.toml': 'old',
       'data/state': '',
+      'own.toml': `daemon_home = '${home}'\ndaemon_name = 'chaind'\n${config ?? ''}\n`,
       'cosmovisor/genesis/bin/chaind': await release('v1'),
     };
     for (const [path, content] of Object.entries(files)) await writeWithFolders(join(home, path), content, 0o755);
@@ -95,6 +102,7 @@ export class CosmovisorHost {
           STAND_IN,
           'run',
           'start',
+          ...(config === undefined ? [] : ['--cosmovisor-config', join(home, 'own.toml')]),
         ],
         env: { DAEMON_HOME: home, DAEMON_NAME: 'chaind', PATH: '/usr/bin:/bin', ...env },
         restart_delay_ms: 1_000,

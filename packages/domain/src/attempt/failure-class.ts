@@ -55,6 +55,7 @@ const AGENT_ERROR_CLASSES = {
   package_failed: 'node',
   package_refused: 'node',
   path_refused: 'node',
+  plans_pending: 'node',
   probe_unmatched: 'node',
   host_changed: 'node',
   release_exists: 'node',

@@ -30,6 +30,7 @@ const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'registry_credentials',
   'registry_refused',
   'release_exists',
+  'plans_pending',
   'release_has_more',
   'restart_policy_fixed',
   'runtime_mismatch',

@@ -1,4 +1,5 @@
 import { basename, join, resolve } from 'node:path';
+import { splitConfigOption, variablesInForce } from '../../runtime/cosmovisor/settings.ts';
 import type { Command, HostFacts, Service } from '../facts/host-facts.ts';
 import { fileOf, readFileOf } from '../facts/service-paths.ts';
 import { type Invocation, inlineScriptIndex, invocationOf, isShell, plainName } from './invocation.ts';
@@ -22,6 +23,18 @@ export function isLauncher(program: string): boolean {
 /** The binary that Cosmovisor would run with these variables. */
 export function supervisedBinary({ DAEMON_HOME, DAEMON_NAME }: Command['env']): string | null {
   return DAEMON_HOME?.startsWith('/') && DAEMON_NAME ? join(DAEMON_HOME, 'cosmovisor/current/bin', DAEMON_NAME) : null;
+}
+
+/** What Cosmovisor starts, by its variables and the config file that its command line names. */
+async function supervisedCommand(
+  command: Command,
+  textOf: (path: string) => Promise<string | null>,
+): Promise<Command | null> {
+  const { file, rest } = splitConfigOption(command.argv.slice(1));
+  const config = file === null ? null : await textOf(resolve(command.cwd, file));
+  const env = { ...command.env, ...variablesInForce(command.env, config) };
+  const binary = supervisedBinary(env);
+  return binary === null ? null : { ...command, env, argv: [binary, ...rest.slice(rest[0] === 'run' ? 1 : 0)] };
 }
 
 export function isSupervisor({ program, args, env }: Invocation): boolean {
@@ -91,14 +104,8 @@ export async function followCommand(host: HostFacts, service: Service): Promise<
     const path = await findProgram(host, service, written);
     const isScript = path !== null && (await fileOf(host, service, path))?.kind === 'script';
     found.push({ ...written, changesUser, program: path ?? written.program, kind: isScript ? 'script' : written.kind });
-    const supervised = isSupervisor(written) ? supervisedBinary(command.env) : null;
-    if (supervised !== null) {
-      return follow(
-        { ...command, argv: [supervised, ...args.slice(args[0] === 'run' ? 1 : 0)] },
-        depth + 1,
-        changesUser,
-      );
-    }
+    const supervised = isSupervisor(written) ? await supervisedCommand(command, textOf) : null;
+    if (supervised !== null) return follow(supervised, depth + 1, changesUser);
     const text = isScript ? await textOf(path) : null;
     if (path === null || text === null || !/^#!.*\b(ba|da|z)?sh\b/.test(text)) return;
     return followScript(text, { ...command, argv: [path, ...args] }, depth, changesUser);

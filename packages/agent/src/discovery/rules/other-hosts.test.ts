@@ -82,6 +82,13 @@ describe('a Cosmos SDK chain', () => {
     expect(host.used.filter((one) => /^run|key/.test(one))).toEqual([`run ${exe} version as 1000`]);
   });
 
+  it('is found by the config file that Cosmovisor is given, without any variable', async () => {
+    const settings = { '/etc/juno.toml': `daemon_home = '${home}'\ndaemon_name = 'junod'` };
+    const command = '/home/hoodcloud/go/bin/cosmovisor run --cosmovisor-config /etc/juno.toml start';
+    const services = [unit('juno', command, { runs: [] })];
+    expect(await found({ files: { ...files, ...settings }, services })).toEqual(['juno-1 full', line]);
+  });
+
   it.each([
     ['voting power', '', 0, '12', ['evmos-9001-2 validator']],
     ['a remote signer', 'priv_validator_laddr = "tcp://0.0.0.0:1234"', 0, '0', ['evmos-9001-2 validator']],

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { writeWithFolders } from '../../testing/conformance/conformance.ts';
-import { findLayout, keepsCase, planDirectoryName } from './layout.ts';
+import { findLayout, planDirectoryName } from './layout.ts';
 
 test.each([
   ['Vega', false, 'vega'],
@@ -24,14 +23,11 @@ test("a plan's directory is one path segment from which the name can be read aga
   fc.assert(property, { seed: 18 });
 });
 
-test('the layout is recognised behind a link, with the settings of its config.toml', async () => {
+test('the layout is recognised behind a link', async () => {
   const home = await mkdtemp(join(tmpdir(), 'hoodcloud-layout-'));
   onTestFinished(() => rm(home, { recursive: true }));
   await symlink('cosmovisor/current/bin/gaiad', join(home, 'gaiad'));
   const layout = await findLayout(join(home, 'gaiad'));
   expect(layout).toMatchObject({ home, upgrades: join(home, 'cosmovisor/upgrades'), inside: 'bin/gaiad' });
   expect(await findLayout(join(home, 'app/current/bin/gaiad'))).toBeNull();
-  expect(layout && (await keepsCase(layout, null))).toBe(false);
-  await writeWithFolders(join(home, 'cosmovisor/config.toml'), 'cosmovisor_disable_recase = true\n', 0o644);
-  expect(layout && (await keepsCase(layout, null))).toBe(true);
 });

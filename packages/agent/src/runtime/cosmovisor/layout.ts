@@ -1,14 +1,11 @@
 import { readlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
-import { readTextIfThere } from '../../host/read-if-there.ts';
 
 const BEHIND_CURRENT = /^(.*)\/cosmovisor\/current\/(bin\/[^/]+)$/;
 const MAX_LINKS = 8;
 /** The bytes that Go's `url.PathEscape` leaves as they are. */
 const UNESCAPED = /[A-Za-z0-9\-_.~$&+=:@]/;
-/** What Go's `strconv.ParseBool` takes for true. */
-const TRUE = /^(1|t|true)$/i;
 
 /** Absolute paths of a node that is laid out for Cosmovisor. */
 export interface CosmovisorLayout {
@@ -40,19 +37,6 @@ export function planDirectoryName(planName: string, keepsCase: boolean): string 
   const bytes = [...Buffer.from(keepsCase ? planName : planName.toLowerCase())];
   const name = bytes.map(escapeByte).join('');
   return ['', '.', '..'].includes(name) || name.length > 255 ? null : name;
-}
-
-/**
- * Whether Cosmovisor keeps the case of plan names. Its environment wins over its `config.toml`.
- * @param pid a process that has Cosmovisor's environment; null when none runs
- */
-export async function keepsCase({ current }: CosmovisorLayout, pid: number | null): Promise<boolean> {
-  // The process may exit at any moment, and an agent that is not root may not read it.
-  const environment = pid === null ? null : await readTextIfThere(`/proc/${pid}/environ`).catch(() => null);
-  const set = /(?:^|\0)COSMOVISOR_DISABLE_RECASE=([^\0]+)/.exec(environment ?? '')?.[1];
-  if (set !== undefined) return TRUE.test(set);
-  const config = await readTextIfThere(join(dirname(current), 'config.toml'));
-  return /^\s*(cosmovisor_)?disable_recase\s*=\s*true\b/m.test(config ?? '');
 }
 
 /** Where a link points, as an absolute path; null when the path is no link. */

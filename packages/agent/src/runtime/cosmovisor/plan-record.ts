@@ -26,6 +26,24 @@ export function readNodePlan({ home }: CosmovisorLayout): Promise<PlanRecord | n
   return readPlanRecord(join(home, 'data'));
 }
 
+/** The names of the plans that `cosmovisor add-batch-upgrade` has queued, after the pending one. Empty without a batch. */
+export async function queuedPlans(layout: CosmovisorLayout): Promise<string[]> {
+  const batch = parseBatch((await readTextIfThere(join(layout.home, 'data', `${PLAN_FILE}.batch`))) ?? '[]');
+  if (batch.length === 0) return [];
+  const [plan, applied] = await Promise.all([readNodePlan(layout), readPlanRecord(layout.current)]);
+  return plan === null || isSamePlanName(plan.name, applied?.name ?? '') ? batch : [...new Set([plan.name, ...batch])];
+}
+
+function parseBatch(text: string): string[] {
+  try {
+    const plans: unknown = JSON.parse(text);
+    return Array.isArray(plans) ? plans.flatMap((plan) => parsePlan(JSON.stringify(plan))?.name ?? []) : [];
+  } catch (error) {
+    if (error instanceof SyntaxError) return []; // Cosmovisor ignores such a file too
+    throw error;
+  }
+}
+
 /** Writes the record with the directory's owner, so that Cosmovisor can replace it; null removes it. */
 export async function writePlanRecord(directory: string, text: string | null): Promise<void> {
   const owner = await attributesOf(directory);

@@ -6,9 +6,10 @@ import { explainingHostErrors } from '../../host/host-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { backUpFiles } from '../backup/file-backup.ts';
 import { type RuntimeAdapter, RuntimeError } from '../contract/runtime-adapter.ts';
-import { type CosmovisorLayout, keepsCase, planDirectoryName } from '../cosmovisor/layout.ts';
+import { type CosmovisorLayout, planDirectoryName } from '../cosmovisor/layout.ts';
 import { isSamePlanName } from '../cosmovisor/plan-file.ts';
 import { isNamedAfterPlan, readNodePlan, readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
+import { type CosmovisorSettings, readSettings } from '../cosmovisor/settings.ts';
 import { releaseChecksum } from '../tree/inventory.ts';
 import { shareLiveFiles, signingStateIn } from '../tree/live-files.ts';
 import { placeStagedTree, readStaged, withdrawStagedTree } from '../tree/staged-release.ts';
@@ -28,6 +29,8 @@ import {
  */
 export interface CosmovisorFork {
   readonly planName: string;
+  /** Kept because Cosmovisor may have exited by the time of the switch. Absent in records of 0.2.0. */
+  readonly settings?: CosmovisorSettings;
   /** Null when `current` was the plan's directory already, so that the binary is replaced where it is. */
   readonly move: CosmovisorMove | null;
 }
@@ -76,8 +79,9 @@ export class Cosmovisor {
     const earlier = staged?.move ?? null;
     if (staged !== null && earlier !== null && !(await this.#wasMovedElsewhere(earlier))) return staged;
     const { current, upgrades, inside } = this.layout;
-    if (isNamedAfterPlan(basename(await followLinks(current)), planName)) return { planName, move: null };
-    const name = planDirectoryName(planName, await keepsCase(this.layout, pid));
+    const settings = await readSettings(pid);
+    if (isNamedAfterPlan(basename(await followLinks(current)), planName)) return { planName, settings, move: null };
+    const name = planDirectoryName(planName, settings.keepsCase);
     if (name === null) throw new RuntimeError('invalid_payload', `Cosmovisor has no directory for "${planName}"`);
     const [state] = await signingStateIn(await followLinks(current));
     if (state !== undefined) {
@@ -92,7 +96,11 @@ export class Cosmovisor {
     const { binary, folders } = earlier?.place.binary === place.binary ? earlier.found : fresh;
     const previousChecksum = await releaseChecksum(join(place.oldRoot, inside), this.#hashes);
     const followsFailure = await this.hasApplied(planName);
-    return { planName, move: { place, found: { ...fresh, binary, folders }, previousChecksum, followsFailure } };
+    return {
+      planName,
+      settings,
+      move: { place, found: { ...fresh, binary, folders }, previousChecksum, followsFailure },
+    };
   }
 
   /** The node's plan, if a release of this name is that plan's. */
@@ -161,7 +169,7 @@ export class Cosmovisor {
     backup: { readonly backupDir: string; readonly configPaths: readonly string[]; readonly signal: AbortSignal },
   ): Promise<void> {
     // Without the plan in the old directory, Cosmovisor would answer an undo by switching to the failed binary again.
-    const applied = await this.#nodePlanText(planName);
+    const applied = await this.#planText(planName, place.newRoot);
     const plans = [
       ...(applied === null ? [] : [{ directory: place.oldRoot, text: applied }]),
       { directory: place.newRoot, text: null },
@@ -175,7 +183,7 @@ export class Cosmovisor {
   async switchTo({ planName, move }: CosmovisorFork): Promise<void> {
     const { current } = this.layout;
     const previous = await readPlanRecord(move?.place.oldRoot ?? current);
-    const text = (await this.#nodePlanText(planName)) ?? previous?.text ?? null;
+    const text = (await this.#planText(planName, move?.place.newRoot ?? current)) ?? previous?.text ?? null;
     if (text !== null) await writePlanRecord(move?.place.newRoot ?? current, text);
     if (move !== null && !(await this.hasSwitched(move))) await this.#shareKeys(move);
     if (move !== null) await pointLink({ ...move.found.link, text: move.place.linkText, mtimeMs: Date.now() });
@@ -183,6 +191,13 @@ export class Cosmovisor {
 
   #shareKeys({ place }: CosmovisorMove): Promise<void> {
     return shareLiveFiles({ from: place.oldRoot, to: place.newRoot, keepFiles: this.#keepFiles }, false);
+  }
+
+  /** With a batch, the node's file names the next plan right after the switch. The release's own copy does not change. */
+  async #planText(planName: string, releaseDirectory: string): Promise<string | null> {
+    const ofNode = await this.#nodePlanText(planName);
+    const kept = await readPlanRecord(releaseDirectory);
+    return ofNode ?? (kept !== null && isSamePlanName(kept.name, planName) ? kept.text : null);
   }
 
   async #nodePlanText(planName: string): Promise<string | null> {

@@ -30,13 +30,14 @@ export function withCheckpoint(
   { checkpoints }: Component,
   record: AttemptRecord,
   { checkpoint: policy }: UpgradeRequest,
+  preparedAfter: 'verify_artifact' | 'stop_node' = 'verify_artifact',
 ): readonly UpgradeAction[] {
   if (policy === null || checkpoints === undefined) return actions;
   const attempt = { checkpoints, record, policy };
   const [beforeStop, afterStop] =
     policy.restores === null ? savingSteps(attempt) : restoringSteps(attempt, policy.restores);
   return actions.flatMap((action) => {
-    if (action.name === 'verify_artifact') return [action, beforeStop];
+    if (action.name === preparedAfter) return [action, beforeStop];
     if (action.name === 'install_artifact') return [afterStop, action];
     return [policy.restores === null && runsNewRelease(action) ? guarded(action, attempt) : action];
   });

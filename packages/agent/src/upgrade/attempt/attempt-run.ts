@@ -17,6 +17,7 @@ import { givingWay } from '../actions/giving-way.ts';
 import { withInstallReady } from '../actions/stop-conditions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
+import { copiesCheckpoints, keepingPlans } from '../cosmovisor/cosmovisor-checks.ts';
 import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import type { Component } from '../executor/component.ts';
@@ -124,9 +125,15 @@ async function adapterOfActions(
   record: AttemptRecord,
   request: UpgradeRequest,
 ): Promise<(actions: readonly UpgradeAction[]) => readonly UpgradeAction[]> {
-  const cosmovisor = record.cosmovisor && (await cosmovisorOf(component.runtime));
-  const fork = record.cosmovisor && cosmovisor && { ...record.cosmovisor, cosmovisor, request };
-  return (actions) => withCheckpoint(fork ? underCosmovisor(actions, fork) : actions, component, record, request);
+  const cosmovisor = await cosmovisorOf(component.runtime);
+  if (cosmovisor && record.cosmovisor) {
+    const fork = { ...record.cosmovisor, cosmovisor, request, record };
+    const preparedAfter = copiesCheckpoints(cosmovisor.layout) ? 'stop_node' : 'verify_artifact';
+    return (actions) => withCheckpoint(underCosmovisor(actions, fork), component, record, request, preparedAfter);
+  }
+  // A node that has halted for a fork needs its restart whatever becomes of later plans.
+  const layout = request.isFork ? undefined : cosmovisor?.layout;
+  return (actions) => withCheckpoint(layout ? keepingPlans(actions, layout) : actions, component, record, request);
 }
 
 /** Builds the actions' input from the command, the host's records and the service's earlier state. */

@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { commandLineOf } from '../../host/process-table.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import { readSettings } from '../../runtime/cosmovisor/settings.ts';
 import type { Cosmovisor, CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import type { ActionParams } from '../executor/action.ts';
 
 const POLL_MS = 100;
-/** Cosmovisor polls every 300 ms. If the old binary still runs after this long, nothing is going to switch it. */
+/** If the old binary runs this much longer than Cosmovisor's settings explain, nothing is going to switch it. */
 const REACTION_MS = 10_000;
 
 /**
@@ -14,10 +15,11 @@ const REACTION_MS = 10_000;
  */
 export async function awaitSwitch(
   cosmovisor: Cosmovisor,
-  { planName, move }: CosmovisorFork,
+  { planName, move, settings }: CosmovisorFork,
   { runtime, budgets, signal, onProgress }: ActionParams,
 ): Promise<void> {
   const first = await runtime.status();
+  const { delayMs } = await readSettings(first.nodeProcess?.pid ?? first.mainPid);
   const beganAtMs = performance.now();
   let busyAtMs = beganAtMs;
   let note = '';
@@ -31,7 +33,9 @@ export async function awaitSwitch(
     } else {
       busyAtMs = nowMs;
       // Asked again, because the two readings may lie on both sides of the switch.
-      const isIdle = status.nodeProcess ? nowMs - beganAtMs >= REACTION_MS : false;
+      const isIdle = status.nodeProcess
+        ? nowMs - beganAtMs >= REACTION_MS + Math.max(delayMs, settings?.delayMs ?? 0)
+        : false;
       if ((isIdle || !(await cosmovisor.isDue(planName))) && !(await cosmovisor.hasSwitched(move))) return;
     }
     const next = switched ? 'waiting for Cosmovisor to start the node' : 'waiting for Cosmovisor to back up and switch';

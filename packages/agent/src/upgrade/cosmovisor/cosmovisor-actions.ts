@@ -6,9 +6,11 @@ import { ensureStopped } from '../actions/ensure-stopped.ts';
 import { knownArtifact, requireWantedChecksum, wantedChecksum } from '../actions/wanted-checksum.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { UpgradeRequest } from '../record/upgrade-request.ts';
 import { awaitSwitch } from './await-switch.ts';
 import { needsStoppedNode } from './cosmovisor-fork.ts';
+import { preUpgrade } from './pre-upgrade.ts';
 
 /** Effectively no limit, but still within the range of a timer. */
 const TWO_WEEKS_MS = 14 * 24 * 3_600_000;
@@ -16,6 +18,7 @@ const TWO_WEEKS_MS = 14 * 24 * 3_600_000;
 interface Fork extends CosmovisorFork {
   readonly cosmovisor: Cosmovisor;
   readonly request: UpgradeRequest;
+  readonly record: AttemptRecord;
 }
 
 type Variant = (action: UpgradeAction, fork: Fork) => Partial<UpgradeAction>;
@@ -67,6 +70,7 @@ const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
       if (fork.move !== null) await place(fork, params);
       else if (!isInstalled) await action.execute(params);
       await fork.cosmovisor.switchTo(fork);
+      if (!isInstalled || params.inDoubt) fork.record.progress.switchedForCosmovisor = true;
     },
   }),
   // Starting a service that runs only watches it.
@@ -77,7 +81,11 @@ const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
 
 /** The actions of an upgrade for a plan under Cosmovisor: the same steps, of which Cosmovisor does what it can. */
 export function underCosmovisor(actions: readonly UpgradeAction[], fork: Fork): readonly UpgradeAction[] {
-  return actions.map((action) => {
+  const hasOwnHook = fork.request.hooks.some(({ command }) => command.some((word) => word.includes('pre-upgrade')));
+  const at = actions.findIndex(({ name }) => name === 'start_node' || hookPointOf(name) === 'after_install');
+  // Without a move the release is in the plan's directory already, and Cosmovisor would not run the command either.
+  const all = hasOwnHook || at < 0 || fork.move === null ? actions : actions.toSpliced(at, 0, preUpgrade(fork.record));
+  return all.map((action) => {
     // A halted node has no duty, and Cosmovisor does not wait for the check.
     if (hookPointOf(action.name) === 'duty') return { ...action, isAlreadyDone: async () => true };
     return { ...action, ...VARIANTS[action.name]?.(action, fork) };

@@ -81,6 +81,59 @@ describe('at a plan', () => {
   });
 });
 
+describe("Cosmovisor's own setup", () => {
+  const RETRIES_ONCE = 'echo pre-upgrade >> events; [ -e tried ] || { touch tried; exit 31; }';
+
+  test.each([
+    ['1.5', ['kill', 'backup', 'backup done', 'switch']],
+    ['1.7', ['stop v1']],
+  ])(
+    'with a failing status, staging warns, and the fork is crossed with pre-upgrade under %s',
+    async (version, first) => {
+      node = await CosmovisorHost.start({ STAND_IN_VERSION: version, DAEMON_PREUPGRADE_MAX_RETRIES: '1' });
+      await node.write('status', 'echo connection refused; exit 1');
+      await node.write('pre-upgrade', RETRIES_ONCE);
+      expect((await node.arm('v2')).steps.at(-1)?.errorMessage).toMatch(/connection refused.*client\.toml/);
+      await node.reachPlan();
+      expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
+      expect(await node.events()).toEqual([...first, 'pre-upgrade', 'pre-upgrade', 'start v2 old']);
+    },
+  );
+
+  test('a pre-upgrade that fails keeps the new binary from starting, and its changes to the data are undone', async () => {
+    node = await CosmovisorHost.start();
+    await node.write('pre-upgrade', 'echo half >> data/state; exit 30');
+    await node.arm('v2', { checkpoint: { mode: 'auto', paths: ['data'] } });
+    await node.reachPlan();
+    expect(await node.swapOf('v2')).toMatchObject({ errorCode: 'hook_failed' });
+    expect([await node.current(), await node.read('data/state')]).toEqual(['genesis', '']);
+    expect(await node.events()).not.toContain('start v2 old');
+  });
+
+  test('the config file that it is given decides the directory, and how long the agent waits', async () => {
+    node = await CosmovisorHost.start({}, undefined, "cosmovisor_disable_recase = true\ndaemon_shutdown_grace = '18s'");
+    await node.arm('v2');
+    await node.reachPlan();
+    expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
+    expect([await node.current(), await node.events()]).toEqual(['upgrades/V2%20Final', BY_COSMOVISOR]);
+  });
+
+  test('an unused config.toml changes nothing, and the next plan of a batch is not taken for this one', async () => {
+    node = await CosmovisorHost.start();
+    await node.write('cosmovisor/config.toml', 'cosmovisor_disable_recase = true');
+    await node.write('data/upgrade-info.json.batch', JSON.stringify([{ name: 'v3', height: 900 }]));
+    await node.arm('v2');
+    await node.host.stopAgent();
+    await node.reachPlan();
+    await node.untilEvent('start v2 old');
+    await node.host.startAgent();
+    expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
+    expect(await node.read('data/upgrade-info.json')).toContain('v3');
+    expect(await node.send(Operation.COMPENSATE, 'v2')).toMatchObject({ outcome: Outcome.ROLLED_BACK });
+    expect([await node.current(), await recordedPlan()]).toEqual(['genesis', { ...PLAN, name: 'v2 final' }]);
+  });
+});
+
 describe('before the plan', () => {
   test('a patch does not mark a plan that was written ahead as applied', async () => {
     node = await CosmovisorHost.start();

@@ -54,6 +54,17 @@ describe('at a plan', () => {
 });
 
 describe('before the plan', () => {
+  test('a patch is refused if its restart would make Cosmovisor lose a plan', async () => {
+    node = await CosmovisorHost.start();
+    await node.write('data/upgrade-info.json', JSON.stringify(PLAN));
+    await node.write('data/upgrade-info.json.batch', JSON.stringify([{ name: 'v3', height: 900 }]));
+    expect(await node.send(Operation.UPGRADE, 'v1.1')).toMatchObject({
+      errorCode: 'plans_pending',
+      errorMessage: expect.stringContaining('V2 Final, v3'),
+    });
+    expect([await node.events(), await node.read('data/upgrade-info.json')]).toEqual([[], JSON.stringify(PLAN)]);
+  });
+
   test('a patch and a failed replacement leave the release in place, and an undo returns to the patch', async () => {
     node = await CosmovisorHost.start();
     await node.arm('v2');

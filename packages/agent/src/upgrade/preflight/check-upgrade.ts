@@ -4,6 +4,7 @@ import { describeError } from '../../errors/agent-error.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { actionsOfUpgrade, paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
+import { forkWarnings } from '../cosmovisor/cosmovisor-checks.ts';
 import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { ActionParams, Findings } from '../executor/action.ts';
 import type { Component } from '../executor/component.ts';
@@ -64,6 +65,7 @@ export async function checkUpgrade(
     for (const { check, isAlreadyDone } of await actionsOfUpgrade(component, record, request)) {
       if (check !== undefined) await collect(async () => ((await isAlreadyDone(params)) ? {} : check(params)));
     }
+    if (request.isFork) found.notes.push(...(await forkWarnings(component.runtime, signal)));
     return { notes: await component.runtime.warnings() };
   });
   return found;

@@ -1,8 +1,10 @@
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import { downloadName } from '../../runtime/kinds/single-file.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
+import { forkWarnings } from '../cosmovisor/cosmovisor-checks.ts';
 import { needsStoppedNode } from '../cosmovisor/cosmovisor-fork.ts';
 import type { ExecutionParams } from '../executor/executor.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { UpgradeRequest } from '../record/upgrade-request.ts';
 import type { StagedCommand } from './staged-commands.ts';
 
@@ -22,6 +24,17 @@ export async function offerToCosmovisor(
   if (!isArmed || (await needsStoppedNode(request, params))) return withdrawFromCosmovisor(order, runtime);
   const handle = await runtime.findAcquiredArtifact({ ...artifact, installedChecksum: order.installedChecksum });
   if (handle !== null) await (await cosmovisorOf(runtime))?.place(move, handle.location);
+}
+
+/** Adds the warnings that a plan shows to the result of staging, for rollouts that nobody planned. */
+export async function noteForkWarnings(
+  { progress }: AttemptRecord,
+  runtime: RuntimeAdapter,
+  due: AbortSignal = new AbortController().signal,
+): Promise<void> {
+  const warnings = await forkWarnings(runtime, due);
+  const step = progress.steps.at(-1);
+  if (step !== undefined && warnings.length > 0) step.errorMessage = warnings.join('. ');
 }
 
 /** The release stays on the disk as a download. */

@@ -27,7 +27,7 @@ import type { AttemptCommand } from '../record/attempt-command.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import { refusal, resultOf } from '../record/attempt-result.ts';
 import { readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
-import { offerToCosmovisor, surveyedAgain, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
+import { noteForkWarnings, offerToCosmovisor, surveyedAgain, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
 import { clearHaltHeight, resumeHaltHeight, setHaltHeight } from './halt-height.ts';
 import { moveAside, moveBack, removeAside } from './set-aside.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
@@ -152,6 +152,7 @@ export class Staging {
       await this.#discard(staged, component);
       throw error;
     }
+    if (cosmovisor && earlier === null) await noteForkWarnings(record, component.runtime, order.due);
     const reported = { commandId, operation: 'STAGE', outcome } as const;
     const result = await resultOf(reported, record, component.runtime, [], stagedAtMs);
     return { ...result, installedChecksum };
