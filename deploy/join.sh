@@ -99,3 +99,5 @@ elif ! has_flag --reconnect-only &&
 fi
 
 enroll "$agent" "$@"
+has_flag --reconnect-only ||
+  echo "Note: this host's agent is too old to notice changed or new nodes. Run \`hoodctl agent upgrade\`, then this line again."

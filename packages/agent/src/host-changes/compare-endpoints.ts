@@ -34,7 +34,7 @@ export async function compareEndpoints(host: HostReading, compared: ComparedEndp
       const difference = portsOf(service).includes(portOf(url))
         ? movesAtRestart(compared, name, url)
         : await hasMoved(host, compared, name, url);
-      if (difference !== null) differences.push(difference);
+      if (difference !== null) differences.push({ ...difference, port: portOf(url) });
     } else if (hasNoProbe && discovered !== undefined && part.preset !== null) {
       differences.push({
         found: `${service.name} has the ${name} endpoint ${discovered.url}, which agent.yaml lacks`,

@@ -4,7 +4,7 @@ import { nodesOf } from '../config/host-nodes.ts';
 import type { Service } from '../discovery/facts/host-facts.ts';
 import type { Answers } from '../discovery/rules/findings.ts';
 import { container, installed, recordedHost, unit } from '../testing/recorded-host.ts';
-import { compareHost } from './compare-host.ts';
+import { compareHost, doubtsAbout } from './compare-host.ts';
 import { type HostChanges, portOf } from './host-change.ts';
 
 const GETH = {
@@ -176,4 +176,11 @@ describe('services', () => {
     const services = [unit('geth', line(), { runs: [{ listens: [8601, 8551] }] }), unit('bn', command, { runs: [{}] })];
     expect((await compare(services)).added).toMatchObject([{ service: 'bn.service', node: 'default' }]);
   });
+});
+
+it('names a new node that cannot be managed', async () => {
+  const services = [{ ...geth(), obstacle: 'is a transient unit.' }];
+  const facts = recordedHost({ services, files: installed('geth', '/srv/geth') });
+  expect(await doubtsAbout(facts, {})).toEqual([expect.stringContaining('geth.service is a transient unit.')]);
+  expect(await doubtsAbout(facts, { skip: ['geth'] })).toEqual([]);
 });

@@ -97,6 +97,18 @@ export async function compareHost(
   return { changed, added };
 }
 
+/** What discovery says about the services that may be nodes, but that it would not add without an answer. */
+export async function doubtsAbout(facts: HostFacts, answers: Answers): Promise<string[]> {
+  const interview = new Interview(answers, facts.services);
+  await findParts(facts, interview);
+  const running = facts.services.filter(({ processes }) => processes.length > 0);
+  return running.flatMap(({ name }) => {
+    const question = interview.questions.find(({ id }) => id === `${name}:include` || id === `${name}:client`);
+    const notes = interview.notes.filter((note) => note.includes(`${name}:client=`));
+    return question === undefined ? notes : [`${question.text} To decide, pass --only ${name} or --skip ${name}.`];
+  });
+}
+
 /** The services to describe even if no preset knows their client. */
 async function likelyNodes(
   { facts }: HostReading,

@@ -12,7 +12,7 @@ import { unusedName } from '../../discovery/rules/describe-node.ts';
 import type { Answers, Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
-import { compareHost } from '../../host-changes/compare-host.ts';
+import { compareHost, doubtsAbout } from '../../host-changes/compare-host.ts';
 import { ConfigDraft } from '../../host-changes/config-draft.ts';
 import { skippedFile, skippedServices } from '../../host-changes/current-changes.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type NewService,
   serviceNames,
 } from '../../host-changes/host-change.ts';
-import { isOwnComponent } from '../../self-upgrade/own-component.ts';
+import { AGENT_UNIT, isOwnComponent } from '../../self-upgrade/own-component.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { leaveHost } from '../membership.ts';
 import { mayPrepare } from '../observe-mode.ts';
@@ -81,6 +81,10 @@ export async function refreshHost(options: RefreshOptions, parts: RefreshParts):
   ];
   for (const line of [...host.facts.gaps, ...open.map(differenceText)]) say(line);
   for (const one of [...fixable, ...added]) say(`${safeLine(one.found)}.`);
+  if (fixable.length + added.length + open.length === 0) {
+    const skip = [...skipped.names, AGENT_UNIT, ...nodes.flatMap(({ components }) => components.flatMap(serviceNames))];
+    for (const doubt of await doubtsAbout(host.facts, { only: only ?? [], skip })) say(`Note: ${safeLine(doubt)}`);
+  }
   let hasChanged = fixable.length + added.length > 0;
   if (options.dryRun) {
     if (hasChanged) say(`Would update ${options.config}.`);

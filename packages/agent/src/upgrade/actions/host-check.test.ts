@@ -11,12 +11,25 @@ it.each<[HostDifference['breaks'], string, object, unknown]>([
   ['install', 'the swap at a fork', { atFork: true }, []],
   ['health', 'an upgrade', {}, 'host_changed'],
   ['health', 'a rollback', { healthProbes: undefined }, ['it differs']],
-  ['probe', 'an upgrade', {}, 'host_changed'],
+  [
+    'health',
+    'an upgrade that sets the port',
+    { configFiles: [{ path: '/a', content: 'port = 8545' }] },
+    ['it differs'],
+  ],
+  [
+    'health',
+    'an upgrade that sets another',
+    { configFiles: [{ path: '/a', content: 'port = 18545' }] },
+    'host_changed',
+  ],
+  ['probe', 'an upgrade of a node that used to answer', { probes: { hasMatched: () => true } }, 'host_changed'],
+  ['probe', 'an upgrade of a node that never answered', { probes: { hasMatched: () => false } }, ['it differs']],
   ['probe', 'an upgrade that needs no value first', { healthProbes: create(HealthProbesSchema) }, ['it differs']],
   ['checkpoint', 'an upgrade with one', { takesCheckpoint: true }, 'host_changed'],
   ['checkpoint', 'an upgrade without one', {}, ['it differs']],
 ])('a difference that breaks the %s meets %s', async (breaks, _, fields, outcome) => {
-  const hostDifferences = async () => [{ text: 'it differs', breaks }];
+  const hostDifferences = async () => [{ text: 'it differs', breaks, port: 8545 }];
   const checked = checkHost({ hostDifferences, healthProbes, configFiles: [], ...fields });
   expect(await checked.catch(({ code }) => code)).toEqual(outcome);
 });

@@ -1,7 +1,11 @@
+import { inspect } from 'node:util';
 import { AgentError } from '../../errors/agent-error.ts';
 import type { ActionParams, HostDifference, UpgradeAction } from '../executor/action.ts';
 
-type HostCheck = Pick<ActionParams, 'hostDifferences' | 'healthProbes' | 'atFork' | 'configFiles' | 'takesCheckpoint'>;
+type HostCheck = Pick<
+  ActionParams,
+  'hostDifferences' | 'healthProbes' | 'probes' | 'atFork' | 'configFiles' | 'takesCheckpoint'
+>;
 
 /** Makes the comparison with agent.yaml part of the first action, so that no node is restarted for nothing. */
 export function withHostCheck(action: UpgradeAction): UpgradeAction {
@@ -31,10 +35,17 @@ export async function checkHost(check: HostCheck): Promise<string[]> {
   return differences.map(({ text }) => text);
 }
 
-function dooms({ breaks }: HostDifference, { healthProbes, configFiles, takesCheckpoint }: HostCheck): boolean {
-  // An upgrade that rewrites the unit decides by itself what the next start runs.
+function dooms(
+  { breaks, port }: HostDifference,
+  { healthProbes, configFiles, probes, takesCheckpoint }: HostCheck,
+): boolean {
+  // An upgrade that rewrites the unit, or sets the port, decides by itself what the next start does.
   if (configFiles.some(({ path }) => /\.service(\.d\/|$)/.test(path))) return false;
+  const texts = configFiles.map(({ content, edit }) => `${Buffer.from(content)} ${inspect(edit, { depth: null })}`);
+  if (texts.some((text) => text.split(/\D+/).includes(String(port)))) return false;
   if (breaks === 'health') return healthProbes !== undefined;
-  if (breaks === 'probe') return (healthProbes?.requiredSeries.length ?? 0) > 0;
+  // An endpoint that has never answered may be one that only the new version opens.
+  if (breaks === 'probe')
+    return healthProbes?.requiredSeries.some((one) => probes?.hasMatched(one, healthProbes.probes)) ?? false;
   return breaks === 'install' || (breaks === 'checkpoint' && takesCheckpoint === true);
 }

@@ -91,6 +91,8 @@ export interface ActionParams {
 /** One way in which the component's service contradicts agent.yaml. */
 export interface HostDifference {
   readonly text: string;
+  /** The port in agent.yaml, if it is about an endpoint. */
+  readonly port?: number | undefined;
   /** What cannot work meanwhile. `probe`: the same as `health`, unless the node is only slow to open its port. */
   readonly breaks?: 'install' | 'health' | 'probe' | 'checkpoint' | undefined;
 }
