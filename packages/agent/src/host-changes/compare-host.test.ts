@@ -3,7 +3,7 @@ import { parseAgentConfig } from '../config/agent-config.ts';
 import { nodesOf } from '../config/host-nodes.ts';
 import type { Service } from '../discovery/facts/host-facts.ts';
 import type { Answers } from '../discovery/rules/findings.ts';
-import { container, installed, recordedHost, unit } from '../testing/recorded-host.ts';
+import { container, installed, recordedHost, sdkHome, unit } from '../testing/recorded-host.ts';
 import { compareHost, doubtsAbout } from './compare-host.ts';
 import { type HostChanges, portOf } from './host-change.ts';
 
@@ -183,4 +183,35 @@ it('names a new node that cannot be managed', async () => {
   const facts = recordedHost({ services, files: installed('geth', '/srv/geth') });
   expect(await doubtsAbout(facts, {})).toEqual([expect.stringContaining('geth.service is a transient unit.')]);
   expect(await doubtsAbout(facts, { skip: ['geth'] })).toEqual([]);
+});
+
+it('does not take the switch of Cosmovisor for a change', async () => {
+  const [home, current, old, next] = ['/srv/gaia', 'current', 'genesis', 'upgrades/v2'];
+  const binary = (release: string): string => `${home}/cosmovisor/${release}/bin/gaiad`;
+  const service = unit('geth', `/usr/local/bin/cosmovisor run start --home ${home}`, {
+    env: { DAEMON_HOME: home, DAEMON_NAME: 'gaiad' },
+    runs: [{}, { pid: 101, line: `${binary(old)} start --home ${home}`, listens: [26657] }],
+  });
+  const files = {
+    ...installed(`cosmovisor ${binary(old)} ${binary(next)}`),
+    ...sdkHome(home, 'hub-1'),
+    [`${home}/cosmovisor/current`]: `-> ${home}/cosmovisor/${next}`,
+  };
+  const fields = {
+    ...rpc('http://127.0.0.1:26657').fields,
+    binary_name: 'gaiad',
+    install_path: binary(current),
+    data_dir: home,
+  };
+  expect(await compare([service], { fields, files })).toEqual(NOTHING);
+});
+
+it('finds a validator client of the node that has its own binary, which a move must not leave behind', async () => {
+  const services = [
+    unit('geth', '/usr/local/bin/lighthouse bn --http --datadir /srv/geth', { runs: [{ listens: [5052] }] }),
+    unit('vc', '/opt/lighthouse vc --datadir /srv/other --beacon-nodes http://127.0.0.1:5052', { runs: [{}] }),
+  ];
+  const fields = { binary_name: 'lighthouse', install_path: '/usr/local/bin/lighthouse', endpoints: {} };
+  const { added } = await compare(services, { fields, files: installed('/opt/lighthouse') });
+  expect(added).toMatchObject([{ service: 'vc.service', node: 'default', isValidator: true }]);
 });

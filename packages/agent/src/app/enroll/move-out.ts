@@ -2,9 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { NodeDeparture } from '@hoodcloud/contracts/wire/agent-v1';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import { type AgentConfig, type ComponentConfig, loadAgentConfig } from '../../config/agent-config.ts';
-import { nodeName, selectNode } from '../../config/host-nodes.ts';
+import { nodeName, nodesOf, selectNode } from '../../config/host-nodes.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { DiskReserve } from '../../host/disk-reserve.ts';
+import { compareHost } from '../../host-changes/compare-host.ts';
 import { ConfigDraft } from '../../host-changes/config-draft.ts';
 import { serviceNames } from '../../host-changes/host-change.ts';
 import { readHost } from '../../host-changes/read-host.ts';
@@ -28,16 +29,26 @@ export async function moveOut(
   name: string | undefined,
   parts: Pick<RefreshParts, 'service' | 'say'>,
 ): Promise<void> {
-  const node = selectNode(await loadAgentConfig(file), name);
+  const config = await loadAgentConfig(file);
+  const node = selectNode(config, name);
   await requireIdle(node, true);
   const draft = new ConfigDraft(file, await readFile(file, 'utf8'));
   draft.removeNode(nodeName(node));
   const components = node.components.filter((one) => !isOwnComponent(one));
-  const { missing } = await readHost(components, 'configured');
+  const host = await readHost(components, 'all');
+  const { added } = await compareHost(nodesOf(config), host);
+  const signer = added.find((one) => one.node === nodeName(node) && one.isValidator);
+  if (signer !== undefined) {
+    throw new AgentError(
+      'fence_violated',
+      `nothing was changed, because ${signer.service} signs for this node but is not in agent.yaml: stop and disable it, then run this command again`,
+    );
+  }
   // A validator client comes last in the file, and stops first.
   for (const component of components.toReversed()) {
     const names = serviceNames(component);
-    if (names.length === 0 || names.some((one) => !missing.has(one))) await stopForGood(node, component, parts.say);
+    if (names.length === 0 || names.some((one) => !host.missing.has(one)))
+      await stopForGood(node, component, parts.say);
   }
   await requireDataUnused(components);
   await report(node, { departure: NodeDeparture.MOVED_OUT }, parts.say);
