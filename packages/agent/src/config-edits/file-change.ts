@@ -29,7 +29,7 @@ export async function revertedContent(change: FileChange, current: Buffer | null
   try {
     const parse = (content: Buffer | null) => ConfigDocument.parse(path, edited.format, content ?? Buffer.alloc(0));
     const [old, now] = [await parse(before), await parse(current)];
-    return now.edit(edited.keys.map((key) => ({ path: key, value: old.get(key) }))).content;
+    return now.edit(edited.keys.map((key) => ({ path: key, value: old.get(key), isExact: true }))).content;
   } catch (error) {
     if (error instanceof AgentError && error.code === 'config_edit_refused') return undefined;
     throw error;

@@ -30,7 +30,7 @@ it.each([
   ['- { path: /a.toml, set: { a..b: 1 } }', 'm.yaml:1:33: "0.set.a..b": must be a key'],
   ['- { path: /a.toml, set: { a.b: 1 }, remove: [a] }', 'a overlaps with a.b'],
   ['- { path: /a.toml, remove: ["a[0]"] }', 'set the whole list instead'],
-  ['- { path: /a.toml, set: { fee: 0x1234567890abcdef1234 } }', 'fee has a number that would lose digits'],
+  ['- { path: /a.toml, set: { fee: 12345678901234567890 } }', 'fee has a number that would lose digits'],
   ['[{ path: /a.toml, remove: [a] }, { path: /a.toml, remove: [b] }]', '"1.path": is listed twice'],
 ])('refuses %s', (text, message) => {
   expect(() => edits(text)).toThrow(message);
@@ -57,8 +57,14 @@ it.each([
   ['{ remove: [--cache=1] }', 'must be a flag without its value'],
   ['{ set: { --a: 1 }, remove: [--a] }', 'is also listed in "remove"'],
   ['{ replace: [a], remove: [--a] }', 'cannot be combined'],
-  ['{ set: { --fee: 0x1234567890abcdef1234 } }', 'would lose digits'],
   ['{}', 'must have "set", "remove" or "replace"'],
 ])('refuses the arguments %s', (text, message) => {
   expect(() => args(text)).toThrow(message);
 });
+
+it.each(['1.10', '0027', '1e3', '0x1f', '0x1234567890abcdef1234', '12345678901234567891'])(
+  'gives a container %s as it is typed',
+  (value) => {
+    expect(wireArgsChange(args(`{ set: { --a: ${value} } }`)).set).toEqual([{ name: '--a', value }]);
+  },
+);

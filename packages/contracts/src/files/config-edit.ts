@@ -7,6 +7,7 @@ import {
   parseKey,
 } from '@hoodcloud/domain/config/config-key';
 import { z } from 'zod';
+import { keepingSpelling, TypedScalar } from '../yaml/typed-scalar.ts';
 
 const NOT_A_KEY = 'must be a key such as p2p.pex, peers[0].address or labels."name.with.dots"';
 const MAX_KEYS = 200;
@@ -27,7 +28,7 @@ const editFields = z.strictObject({
   path: pathSchema.describe('Absolute path of an existing config file on the host.'),
   format: formatSchema,
   set: z
-    .record(z.string(), z.unknown())
+    .record(z.string(), keepingSpelling(z.unknown()))
     .optional()
     .describe('New values by key, such as `p2p.pex: false`. A nested map sets only the keys that it names.'),
   remove: z.array(keySchema).optional().describe('Keys to remove. A key that the file does not have is ignored.'),
@@ -87,15 +88,22 @@ export type HaltConfig = z.infer<typeof haltConfigSchema>;
 export interface WireConfigEdit {
   readonly path: string;
   readonly format: string;
-  readonly keys: { readonly key: string; readonly valueJson: string }[];
+  readonly keys: { readonly key: string; readonly valueJson: string; readonly typedJson?: string }[];
 }
 
 export function wireConfigEdit(edit: ConfigEdit): WireConfigEdit {
-  const keys = keysOf(edit).map(({ path, value }) => ({
-    key: keyText(path),
-    valueJson: value === undefined ? '' : JSON.stringify(value),
-  }));
-  return { path: edit.path, format: edit.format ?? formatOfPath(edit.path) ?? '', keys };
+  const format = edit.format ?? formatOfPath(edit.path) ?? '';
+  const hasOnlyText = format === 'env' || format === 'ini';
+  const keys = keysOf(edit).map(({ path, value }) => {
+    const valueJson = jsonOf(value, (one) => one.value);
+    const typedJson = jsonOf(value, (one) => (hasOnlyText || typeof one.value === 'number' ? one.source : one.value));
+    return { key: keyText(path), valueJson, ...(typedJson !== valueJson && { typedJson }) };
+  });
+  return { path: edit.path, format, keys };
+}
+
+function jsonOf(value: unknown, plain: (scalar: TypedScalar) => unknown): string {
+  return JSON.stringify(value, (_, one: unknown) => (one instanceof TypedScalar ? plain(one) : one)) ?? '';
 }
 
 export function wireHaltConfig({ key, ...file }: HaltConfig, height: number): WireConfigEdit {
@@ -117,6 +125,7 @@ function keysOf({ set = {}, remove = [] }: ConfigEdit): Key[] {
 
 /** Only the outermost key is a dotted path. Below it, names are taken as they are written. */
 function leavesOf(path: KeyPath, value: unknown): Key[] {
+  if (value instanceof TypedScalar) return [{ path, value }];
   const entries = typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.entries(value) : [];
   return entries.length === 0
     ? [{ path, value }]

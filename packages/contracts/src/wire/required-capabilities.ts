@@ -1,6 +1,14 @@
+import { parseKey } from '@hoodcloud/domain/config/config-key';
 import type { AgentCapability } from '@hoodcloud/domain/node/agent-capability';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
-import { DataRestore, Operation, ReleaseLayout, SignatureFormat, type UpgradePayload } from './agent-v1.ts';
+import {
+  type ConfigEdit,
+  DataRestore,
+  Operation,
+  ReleaseLayout,
+  SignatureFormat,
+  type UpgradePayload,
+} from './agent-v1.ts';
 import { urlsOf } from './artifact-urls.ts';
 
 /**
@@ -17,6 +25,7 @@ const NEEDED_IF: Readonly<
     artifact !== undefined &&
     (artifact.files.length > 0 || [ReleaseLayout.DIRECTORY, ReleaseLayout.PACKAGE].includes(artifact.layout)),
   config_edits: ({ configEdits, haltConfig }) => configEdits.length > 0 || haltConfig !== undefined,
+  typed_values: ({ configEdits }) => configEdits.some(dependsOnSpelling),
   container_args: ({ containerArgs }) => containerArgs !== undefined,
   free_space: ({ freeBytes }) => freeBytes > 0n,
   openpgp: usesOpenPgp,
@@ -49,4 +58,18 @@ function usesOpenPgp({ artifact, signaturePolicy: policy }: UpgradePayload): boo
   return (
     policy?.required === true && (policy.threshold > 1 || policy.publicKeys.some((key) => key.includes('BEGIN PGP')))
   );
+}
+
+/** The edits that an agent of 0.2.0 may get wrong without noticing. */
+function dependsOnSpelling({ path, format, keys }: ConfigEdit): boolean {
+  const isOddNumber = (name: string | number): boolean =>
+    !Number.isNaN(Number(name)) && `${Number(name)}` !== `${name}`;
+  return keys.some(({ key, valueJson, typedJson }) => {
+    if (typedJson !== '' || key.startsWith('[')) return true;
+    if (format === 'env') return valueJson === '""';
+    if (format === 'yaml') return parseKey(key)?.some(isOddNumber) ?? false;
+    if (format !== 'ini' || path.endsWith('.ini')) return false;
+    if (path.endsWith('/lnd.conf')) return !/^(?:Application Options|(\w+)\.\1)\./i.test(key);
+    return /^\[?"?(?:true|yes|on)"?\]?$/i.test(valueJson);
+  });
 }

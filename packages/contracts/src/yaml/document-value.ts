@@ -1,5 +1,5 @@
 import { type Alias, isAlias, isMap, isScalar, isSeq, type ParsedNode, type YAMLMap } from 'yaml';
-import { type Expected, expectedAt, expectedOfItems, expectsMap } from './expected-kinds.ts';
+import { type Expected, expectedAt, expectedOfItems, expectsMap, narrowed } from './expected-kinds.ts';
 import { NO_BREAK_SPACE } from './paste-problems.ts';
 import { scalarValue } from './scalar-value.ts';
 import { YAML_LIMITS, YamlProblem } from './yaml-problem.ts';
@@ -84,7 +84,8 @@ class Conversion {
   }
 
   /** A map's own fields take precedence over those merged in with `<<`. */
-  #entries(map: YAMLMap.Parsed, expected: Expected, depth: number): Map<string, unknown> {
+  #entries(map: YAMLMap.Parsed, alternatives: Expected, depth: number): Map<string, unknown> {
+    const expected = narrowed(alternatives, (key) => map.get(key));
     const own = new Map<string, unknown>();
     const merged: [string, unknown][] = [];
     for (const { key, value } of map.items) {

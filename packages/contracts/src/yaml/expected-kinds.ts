@@ -15,15 +15,30 @@ export function expectedBy(schema: $ZodType): Expected {
 /** What is expected of the field `key` of a map. */
 export function expectedAt(parent: Expected, key: string): Expected {
   return parent.flatMap((def) => {
+    if (def.type === 'unknown') return [def];
     if (def.type === 'record') return expectedBy(def.valueType);
     const field = def.type === 'object' && Object.hasOwn(def.shape, key) ? def.shape[key] : undefined;
     return field === undefined ? [] : expectedBy(field);
   });
 }
 
+/** The alternatives of a union that a map's own fields, such as its `kind`, do not rule out. */
+export function narrowed(expected: Expected, fieldValue: (key: string) => unknown): Expected {
+  if (expected.length < 2) return expected;
+  const isRuledOut = ([key, field]: [string, $ZodType]): boolean => {
+    const { def } = (field as $ZodTypes)._zod;
+    if (def.type !== 'literal') return false;
+    const given = fieldValue(key);
+    return typeof given === 'string' && !def.values.includes(given);
+  };
+  return expected.filter((def) => def.type !== 'object' || !Object.entries(def.shape).some(isRuledOut));
+}
+
 /** What is expected of the items of a list. */
 export function expectedOfItems(parent: Expected): Expected {
-  return parent.flatMap((def) => (def.type === 'array' ? expectedBy(def.element) : []));
+  return parent.flatMap((def) =>
+    def.type === 'array' ? expectedBy(def.element) : def.type === 'unknown' ? [def] : [],
+  );
 }
 
 export function expectsMap(expected: Expected): boolean {

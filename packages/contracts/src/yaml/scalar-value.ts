@@ -1,6 +1,7 @@
 import { DURATION_UNITS_MS, parseDuration } from '@hoodcloud/domain/time/duration-text';
 import type { Scalar } from 'yaml';
 import { type Expected, expectedOfScalar, expectsOnly } from './expected-kinds.ts';
+import { keepsSpelling, TypedScalar } from './typed-scalar.ts';
 
 const UNIT_OF_FIELD: Readonly<Record<string, number>> = {
   ms: DURATION_UNITS_MS.ms,
@@ -11,6 +12,8 @@ const UNIT_OF_FIELD: Readonly<Record<string, number>> = {
 };
 
 const DECIMAL = /^-?(?:0|[1-9]\d{0,14})(?:\.\d+)?$/;
+/** Longer than 64 bits, so an address, a key or a hash. */
+const HEX_TEXT = /^0x[\da-f]{17,}$/i;
 const BOOLEAN = /^(?:(true|yes|on)|false|no|off)$/i;
 
 /**
@@ -22,10 +25,20 @@ export function scalarValue({ value, source }: Scalar, expected: Expected, field
   // An explicit `null` or `~` says "no value", and is left for the schema to accept or refuse.
   if (value === null) return source === '' && expectsOnly(expected, 'string') ? source : null;
   const scalar = expectedOfScalar(expected);
-  if (typeof value !== 'string') return expectsOnly(scalar, 'string') ? source : value;
+  if (typeof value !== 'string')
+    return expectsOnly(scalar, 'string') ? source : looseValue(value, source ?? '', scalar);
   if (expectsOnly(scalar, 'number')) return numberIn(value, field) ?? value;
   const word = expectsOnly(scalar, 'boolean') ? BOOLEAN.exec(value) : null;
   return word === null ? value : word[1] !== undefined;
+}
+
+/** A number or a boolean in a field that takes several types. */
+function looseValue(value: unknown, source: string, expected: Expected): unknown {
+  if ((typeof value !== 'number' && typeof value !== 'boolean') || String(value) === source) return value;
+  const takes = (wanted: string): boolean => expected.some(({ type }) => type === wanted);
+  if (takes('unknown') && HEX_TEXT.test(source)) return source;
+  if (expected.some(keepsSpelling)) return new TypedScalar(value, source);
+  return typeof value === 'number' && takes('string') ? source : value;
 }
 
 function numberIn(text: string, field: string): number | null {

@@ -27,9 +27,9 @@ export class YamlSource {
       throw new YamlProblem(0, `the file is larger than the limit of ${YAML_LIMITS.bytes / 2 ** 20} MiB`);
     }
     const text = typeof this.#input === 'string' ? withoutLoneCr(this.#input) : decodeText(this.#input);
-    checkTokenCount(text);
+    const tokens = limitedTokens(text, YAML_LIMITS.tokens, this.#lines.addNewLine);
     // Duplicate keys are found later, in linear time; the library compares every pair.
-    const parsed = new Composer({ uniqueKeys: false }).compose(this.#tokens(text), true, text.length);
+    const parsed = new Composer({ uniqueKeys: false }).compose(tokens, true, text.length);
     const documents = [...parsed].filter((document) => !isEmpty(document));
     const errorsAt = documents.flatMap(({ errors }) => errors.slice(0, 1).map(({ pos }) => pos[0]));
     const cause = errorsAt[0] === undefined ? null : pasteProblem(text, errorsAt[0]);
@@ -51,27 +51,27 @@ export class YamlSource {
   position(offset: number): { readonly line: number; readonly col: number } {
     return this.#lines.linePos(offset);
   }
-
-  /** Stops at the nesting limit, before the recursive stages of the library see the document. */
-  *#tokens(text: string): Generator<CST.Token> {
-    const parser = new Parser(this.#lines.addNewLine);
-    for (const lexeme of new Lexer().lex(text)) {
-      yield* parser.next(lexeme);
-      // The parser's stack also holds the document and the current scalar.
-      if (parser.stack.length > YAML_LIMITS.depth + 2) {
-        throw new YamlProblem(parser.offset, `is nested more than ${YAML_LIMITS.depth} levels deep`);
-      }
-    }
-    yield* parser.end();
-  }
 }
 
-/** Counted first, because the parser needs some hundred bytes for each. */
-function checkTokenCount(text: string): void {
+/**
+ * The parser's tokens. The limits apply before the recursive stages of the library see the document.
+ * @throws YamlProblem
+ */
+export function* limitedTokens(text: string, most: number, onNewLine?: (offset: number) => void): Generator<CST.Token> {
+  // Counted first, because the parser needs some hundred bytes for each.
   let count = 0;
   for (const _ of new Lexer().lex(text)) {
-    if (++count > YAML_LIMITS.tokens) throw new YamlProblem(0, `the file has more than ${YAML_LIMITS.tokens} tokens`);
+    if (++count > most) throw new YamlProblem(0, `the file has more than ${most} tokens`);
   }
+  const parser = new Parser(onNewLine);
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme);
+    // The parser's stack also holds the document and the current scalar.
+    if (parser.stack.length > YAML_LIMITS.depth + 2) {
+      throw new YamlProblem(parser.offset, `is nested more than ${YAML_LIMITS.depth} levels deep`);
+    }
+  }
+  yield* parser.end();
 }
 
 function isEmpty({ errors, contents }: Document.Parsed): boolean {

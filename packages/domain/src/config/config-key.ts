@@ -19,9 +19,9 @@ export function formatOfPath(path: string): ConfigFormat | null {
 
 const NAME = String.raw`(?:"[^"\p{Cc}]+"|[^\s."[\]\p{Cc}](?:[^."[\]\p{Cc}]*[^\s."[\]\p{Cc}])?)`;
 const SEGMENT = String.raw`${NAME}(?:\[\d{1,6}\])*`;
-const KEY = new RegExp(String.raw`^${SEGMENT}(?:\.${SEGMENT})*$`, 'u');
+const KEY = new RegExp(String.raw`^(?:${SEGMENT}|(?:\[\d{1,6}\])+)(?:\.${SEGMENT})*$`, 'u');
 
-/** Parses `p2p.pex`, `peers[0].address` or `labels."example.org/role"`; null if the text is not such a key. */
+/** Parses `p2p.pex`, `peers[0].address`, `[0].enabled` or `labels."example.org/role"`; null if the text is not such a key. */
 export function parseKey(text: string): KeyPath | null {
   if (!KEY.test(text)) return null;
   return [...text.matchAll(/"([^"]+)"|\[(\d+)\]|([^."[\]]+)/g)].map(

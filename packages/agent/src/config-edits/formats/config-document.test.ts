@@ -5,6 +5,7 @@ import type { ConfigValue } from './config-syntax.ts';
 
 type Keys = Readonly<Record<string, ConfigValue | undefined>>;
 const REMOVE = undefined;
+const ALIASES = `x: &x { a: 1 }\ny: &y { x: *x }\nz:\n${'- { <<: *y, b: *x }\n'.repeat(200)}`;
 
 async function edit(format: ConfigFormat, content: string | Buffer, keys: Keys): Promise<Buffer> {
   const document = await ConfigDocument.parse('/etc/node/config', format, Buffer.from(content));
@@ -60,6 +61,19 @@ const EDITS: Readonly<Record<ConfigFormat, readonly (readonly [string, string, K
     ['the first key of a list item', 'l:\n- a: 1\n  b: 2\n', { 'l[0].a': REMOVE }, 'l:\n- b: 2\n'],
     ['the last key of a mapping', 'a:\n  b: 1\nc: 1\n', { 'a.b': REMOVE }, 'a: {}\nc: 1\n'],
     ['a value that ends in a no-break space', 'a: x\u00a0\n', { a: 1 }, 'a: 1\n'],
+    [
+      'a key that looks like a number',
+      '0xa9:\n  a: 1\n1.10: 1\n',
+      { '0xa9.a': 2, '"1.10"': REMOVE },
+      '0xa9:\n  a: 2\n',
+    ],
+    [
+      'a file that is a list',
+      '---\n- a: 1\n- a: 1\n  b: 1\n',
+      { '[0].c': 3, '[1].a': 2, '[1].b': REMOVE },
+      '---\n- a: 1\n  c: 3\n- a: 2\n',
+    ],
+    ['many aliases', `a: 1\n${ALIASES}`, { a: 2 }, `a: 2\n${ALIASES}`],
     ['a merged key', 'x: &x\n  a: 1\nz:\n  <<: *x\n', { 'z.a': 2 }, 'x: &x\n  a: 1\nz:\n  <<: *x\n  a: 2\n'],
   ],
   json: [
@@ -75,12 +89,24 @@ const EDITS: Readonly<Record<ConfigFormat, readonly (readonly [string, string, K
     ['a repeated key', '{"a": 1, "b": 1, "a": 2, "b": 2}', { a: 3, b: REMOVE }, '{"a": 1, "a": 3}'],
   ],
   env: [
+    ['an empty value before a comment', 'A=1 # why\nB=1\n', { A: '', B: '' }, 'A="" # why\nB=\n'],
+    ["Compose's colon", 'A: 1\nB=a\u00a0b\n', { A: 2, B: 'c' }, 'A: 2\nB=c\n'],
+    ['flags and URLs without quotes', 'A=--a --b=1\nB=http://a?A=1&B=2\n', { A: 1, B: 2 }, 'A=1\nB=2\n'],
     ['the last of two assignments', 'A=1\n#A=0\nexport A=2 # why\n', { A: 3 }, 'A=1\n#A=0\nexport A=3 # why\n'],
     ['a name inside a value', 'B="x\nA=1"\nA=1\nAA=1\n', { A: REMOVE }, 'B="x\nA=1"\nAA=1\n'],
     ['values that need quotes', 'A=\nB="x"\n', { A: 'a b', B: 'y', C: '$x' }, `A="a b"\nB="y"\nC='$x'\n`],
     ['a file without a final line break', 'export A=1', { B: true }, 'export A=1\nexport B=true'],
   ],
   ini: [
+    ['comments of a list', 'n=a # 1\n# two\nn=b # 2\n', { n: ['b', 'c'] }, '# two\nn=b # 2\nn=c\n'],
+    ['a list in another order', 'n=a # 1\nn=b # 2', { n: ['c', 'b', 'a'] }, 'n=c\nn=b # 2\nn=a # 1'],
+    ['a no-break space', 'a=my\u00a0node\n', { a: 'b' }, 'a=b\n'],
+    [
+      "lnd's keys, with and without their section",
+      '[Application Options]\nalias=a\n[Tor]\ntor.active=true\ntor.v3=1\n',
+      { alias: 'b', 'tor.active': false, 'Tor.tor.v3': 0, 'tor.dns': 'x', 'db.backend': 'y' },
+      '[Application Options]\nalias=b\ndb.backend=y\n[Tor]\ntor.active=false\ntor.v3=0\ntor.dns=x\n',
+    ],
     ['a key in a section', 'a=1\n[main]\na = 1 ; why\n', { 'main.a': 2 }, 'a=1\n[main]\na = 2 ; why\n'],
     [
       'new keys',
@@ -136,6 +162,12 @@ it.each<[ConfigFormat, string | Buffer, Keys, string]>([
   ['env', 'A=1\nB="x\n', { A: 2 }, 'line 2 opens a quote'],
   ['json', '{"Sync": {"Fast": true}}', { 'Sync.fast': false }, 'the file spells it Sync.Fast'],
   ['ini', '[P2P]\nPex=1\n', { 'p2p.pex': REMOVE }, 'the file spells it P2P.Pex'],
+  ['env', 'export A=1 B=2\n', { A: 3 }, 'line 1 is more than one NAME=value'],
+  ['env', 'B=1\nexport A=1 B=2\n', { B: 1 }, 'line 2 is more than one'],
+  ['env', 'A=1; export A\n', { A: REMOVE }, 'line 1 is more than one'],
+  ['env', 'A=(\n  --a\n)\n', { A: 3 }, 'line 1 is more than one'],
+  ['env', 'A=--a="x\ny"\n', { A: 3 }, 'line 1 is more than one'],
+  ['env', 'A=1\nA+=2\n', { A: 3 }, 'line 2 is more than one'],
   ['env', 'A=1\n', { A: [1] }, 'must be a string, a number or a boolean'],
   ['env', 'A=1\n', { 'A B': 1 }, 'not a valid variable name'],
   ['ini', 'a=1\n', { a: 'x\nb=2' }, 'must be on one line'],
@@ -147,4 +179,16 @@ it.each<[ConfigFormat, string | Buffer, Keys, string]>([
     code: 'config_edit_refused',
     message: expect.stringContaining(message),
   });
+});
+
+it.each<[ConfigFormat, string, string]>([
+  ['ini', 'limit of 4 MiB', '#'.repeat(2 ** 22 + 1)],
+  ['toml', '100000 lines or items', `a = [${'1,'.repeat(100_001)}]`],
+  ['toml', '64 levels', `${'a.'.repeat(70)}a = 1`],
+  ['json', '64 levels', '['.repeat(70) + ']'.repeat(70)],
+  ['json', 'nested too deeply', '['.repeat(90_000)],
+  ['yaml', '64 levels', '['.repeat(90_000)],
+  ['yaml', '100000 values', `- &a x\n${'- &b [*a, *a]\n- &a [*b, *b]\n'.repeat(20)}`],
+])('refuses %s past a limit: %s', async (format, message, content) => {
+  await expect(edit(format, content, {})).rejects.toThrow(message);
 });

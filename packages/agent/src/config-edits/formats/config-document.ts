@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { type ConfigFormat, isKeyWithin, type KeyPath, keyText } from '@hoodcloud/domain/config/config-key';
 import { AgentError } from '../../errors/agent-error.ts';
+import { MAX_EDITED_BYTES, requireFewItems, TOO_LARGE } from './config-limits.ts';
 import {
   type ConfigSyntax,
   ConfigSyntaxError,
@@ -9,11 +10,13 @@ import {
   isList,
   isMap,
   type KeyEdit,
-  Verbatim,
   valueAt,
 } from './config-syntax.ts';
+import { fittedValue } from './fitted-value.ts';
+import { differenceOf, replaceRanges } from './text-ranges.ts';
 
 const BOM = '\ufeff';
+const FEWEST_AT_ONCE = 5;
 
 /** Loaded on first use, so that an agent that edits nothing does not hold the parsers in memory. */
 const SYNTAXES: Readonly<Record<ConfigFormat, () => Promise<ConfigSyntax>>> = {
@@ -27,6 +30,7 @@ const SYNTAXES: Readonly<Record<ConfigFormat, () => Promise<ConfigSyntax>>> = {
 interface Source {
   /** The file's path, for messages. */
   readonly file: string;
+  readonly format: ConfigFormat;
   readonly syntax: ConfigSyntax;
   readonly encoding: 'utf8' | 'latin1';
   readonly bom: string;
@@ -52,9 +56,11 @@ export class ConfigDocument {
     const text = Buffer.from(content).toString(encoding);
     const bom = text.startsWith(BOM) ? BOM : '';
     return refusing(`${file} cannot be edited`, () => {
+      if (content.length > MAX_EDITED_BYTES) throw new ConfigSyntaxError(TOO_LARGE);
+      requireFewItems(text, format);
       if (text.includes('\0')) throw new ConfigSyntaxError('it is binary or UTF-16; save it as UTF-8');
       if (/\r(?!\n)/.test(text)) throw new ConfigSyntaxError('a line ends with CR alone; save it with LF or CRLF');
-      return new ConfigDocument({ file, syntax, encoding, bom }, text.slice(bom.length));
+      return new ConfigDocument({ file, format, syntax, encoding, bom }, text.slice(bom.length));
     });
   }
 
@@ -64,7 +70,7 @@ export class ConfigDocument {
 
   /** Undefined if the file does not have the key. */
   get(path: KeyPath): ConfigValue | undefined {
-    return valueAt(this.data, this.#source.syntax.normalize?.({ path, value: undefined }).path ?? path);
+    return valueAt(this.data, this.#pathOf(path));
   }
 
   /** Idempotent. @throws AgentError `config_edit_refused` with the file and key */
@@ -75,36 +81,74 @@ export class ConfigDocument {
         document.#refuseOtherCase(edit, edits);
         return document.#apply(edit);
       });
-    }, this);
+    }, this.#editedAtOnce(edits));
+  }
+
+  /**
+   * Sets keys with one parse instead of one for each, which takes minutes for the validators of a large file. If the edits
+   * get in each other's way, or one is refused, nothing is changed and they are made one by one.
+   */
+  #editedAtOnce(edits: readonly KeyEdit[]): ConfigDocument {
+    if (edits.length < FEWEST_AT_ONCE) return this;
+    try {
+      for (const edit of edits) this.#refuseOtherCase(edit, edits);
+      const changes = edits.flatMap((edit) => this.#changeOf(edit) ?? []);
+      let expected: ConfigValue | undefined = this.data;
+      for (const { path, value } of changes) expected = withValue(expected, path, value, 0);
+      const parts = changes.map((change) => differenceOf(this.text, this.#textWith(change)));
+      parts.sort(([one], [other]) => one[0] - other[0]);
+      if (parts.some(([[start]], index) => start <= (parts[index - 1]?.[0][1] ?? -1))) return this;
+      const edited = parts.length === 0 ? this : this.#reparse(replaceRanges(this.text, parts));
+      return isDeepStrictEqual(edited.data, expected) ? edited : this;
+    } catch (error) {
+      if (error instanceof ConfigSyntaxError || error instanceof RangeError) return this;
+      throw error;
+    }
+  }
+
+  #pathOf(path: KeyPath): KeyPath {
+    return this.#source.syntax.normalize?.({ path, value: undefined }, this.text).path ?? path;
   }
 
   /** Many clients ignore the case of keys, and would find the key twice, or still find a removed one. */
   #refuseOtherCase(edit: KeyEdit, all: readonly KeyEdit[]): void {
     const { syntax } = this.#source;
     if (syntax.isCaseSensitive) return;
-    const pathOf = ({ path }: KeyEdit) => syntax.normalize?.({ path, value: undefined }).path ?? path;
-    const twin = otherCaseOf(this.data, pathOf(edit));
-    if (twin === null || all.some((other) => isKeyWithin(pathOf(other), twin))) return;
+    const twin = otherCaseOf(this.data, this.#pathOf(edit.path));
+    if (twin === null || all.some((other) => isKeyWithin(this.#pathOf(other.path), twin))) return;
     throw new ConfigSyntaxError(`the file spells it ${twin.join('.')}`);
   }
 
-  #apply(edit: KeyEdit): ConfigDocument {
+  /** The edit in the file's own terms; null if the file already has it. */
+  #changeOf({ path, value: given, typed, isExact }: KeyEdit): KeyEdit | null {
+    const { syntax, format, file } = this.#source;
+    syntax.requireEditable?.(this.text, this.#pathOf(path));
+    const old = this.get(path);
+    const value =
+      given === undefined || isExact ? given : fittedValue({ format, file, data: this.data }, given, typed, old);
+    const change = syntax.normalize?.({ path, value }, this.text) ?? { path, value };
+    return isDeepStrictEqual(old, change.value) ? null : change;
+  }
+
+  #textWith({ path, value }: KeyEdit): string {
     const { syntax, encoding } = this.#source;
-    const { path, value: given } = syntax.normalize?.(edit) ?? edit;
-    const old = valueAt(this.data, path);
-    const value = keepingFloat(old, given);
-    if (isDeepStrictEqual(old, value)) return this;
-    const expected = withValue(this.data, path, value, 0);
-    const text = value === undefined ? syntax.remove(this.text, path) : syntax.set(this.text, path, value);
     if (encoding === 'latin1' && /[^\p{ASCII}]/u.test(JSON.stringify([path, value]))) {
       throw new ConfigSyntaxError('the file is not UTF-8, so only ASCII can be written to it');
     }
-    const edited = this.#reparse(text);
+    return value === undefined ? syntax.remove(this.text, path) : syntax.set(this.text, path, value);
+  }
+
+  #apply(edit: KeyEdit): ConfigDocument {
+    const change = this.#changeOf(edit);
+    if (change === null) return this;
+    const { path, value } = change;
+    const expected = withValue(this.data, path, value, 0);
+    const edited = this.#reparse(this.#textWith(change));
     const comparable = (data: ConfigValue | undefined) =>
       value === undefined ? withoutEmptyParents(data, path) : data;
     if (isDeepStrictEqual(comparable(edited.data), comparable(expected))) return edited;
     throw new ConfigSyntaxError(
-      isDeepStrictEqual(edited.get(path), value)
+      isDeepStrictEqual(valueAt(edited.data, path), value)
         ? 'other keys would change too, for example through a YAML anchor'
         : 'the file would not read back with that change',
     );
@@ -124,8 +168,10 @@ function refusing<T>(what: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    if (!(error instanceof ConfigSyntaxError)) throw error;
-    throw new AgentError('config_edit_refused', `${what}: ${error.message}`, { cause: error });
+    if (!(error instanceof ConfigSyntaxError || error instanceof RangeError)) throw error;
+    // A parser that runs out of stack throws a RangeError.
+    const why = error instanceof RangeError ? 'a value is too long or nested too deeply' : error.message;
+    throw new AgentError('config_edit_refused', `${what}: ${why}`, { cause: error });
   }
 }
 
@@ -136,14 +182,6 @@ function otherCaseOf(data: ConfigValue, path: KeyPath): KeyPath | null {
   const wanted = String(path[depth]).toLowerCase();
   const twin = isMap(parent) ? Object.keys(parent).find((name) => name.toLowerCase() === wanted) : undefined;
   return twin === undefined ? null : [...path.slice(0, depth), twin];
-}
-
-/** A manifest's `2.0` arrives as `2`, which a strict client would refuse where it expects a float. */
-function keepingFloat(old: ConfigValue | undefined, value: ConfigValue | undefined): ConfigValue | undefined {
-  const source = old instanceof Verbatim ? old.source : typeof old === 'number' ? String(old) : '';
-  if (!/^[+-]?\d+\.\d+$/.test(source) || typeof value !== 'number') return value;
-  if (Number(source) === value) return old;
-  return Number.isSafeInteger(value) ? new Verbatim(`${value}.0`) : value;
 }
 
 /** What the data must be after the edit. Nothing is changed in place, because YAML aliases share objects. */
@@ -164,7 +202,10 @@ function withValue(
     return data.with(part, item);
   }
   const map = data ?? {};
-  if (!isMap(map)) throw new ConfigSyntaxError(`${parent} is ${isList(map) ? 'a list' : 'a value'}, which has no keys`);
+  if (isList(map)) {
+    throw new ConfigSyntaxError(`${parent} is a list: name an item, as in ${keyText(path.toSpliced(depth, 0, 0))}`);
+  }
+  if (!isMap(map)) throw new ConfigSyntaxError(`${parent} is a value, which has no keys`);
   return withEntry(map, part, inner());
 }
 

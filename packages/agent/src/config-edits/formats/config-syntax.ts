@@ -18,6 +18,10 @@ export interface KeyEdit {
   readonly path: KeyPath;
   /** Undefined removes the key. */
   readonly value: ConfigValue | undefined;
+  /** The value with a string in place of each scalar that the manifest spells in its own way, such as `1.10`. */
+  readonly typed?: ConfigValue;
+  /** The value was read from this file, so it is not adapted to the one that it replaces. */
+  readonly isExact?: boolean;
 }
 
 /** The keys to change in one file. */
@@ -42,7 +46,24 @@ export interface ConfigSyntax {
   set(text: string, path: KeyPath, value: ConfigValue): string;
   remove(text: string, path: KeyPath): string;
   /** The edit in the terms of `read`, for formats that have only flat names and strings. */
-  normalize?(edit: KeyEdit): KeyEdit;
+  normalize?(edit: KeyEdit, text: string): KeyEdit;
+  /** Refuses a key whose value `read` may have got wrong. */
+  requireEditable?(text: string, path: KeyPath): void;
+}
+
+/** Reading, editing and verifying share one parse of a text. Its tree is large, so it is dropped when the work ends. */
+export function sharedParse<Tree>(parse: (text: string) => Tree): (text: string) => Tree {
+  let last: { readonly text: string; readonly tree: Tree } | null = null;
+  const forget = (): void => {
+    last = null;
+  };
+  return (text) => {
+    if (last?.text === text) return last.tree;
+    forget();
+    last = { text, tree: parse(text) };
+    setImmediate(forget);
+    return last.tree;
+  };
 }
 
 export function isMap(value: ConfigValue | undefined): value is ConfigMap {

@@ -1,5 +1,5 @@
 import { type ConfigSyntax, ConfigSyntaxError, type ConfigValue, Verbatim } from './config-syntax.ts';
-import { appendLines, lineNumber, type Range, removeLines, replaceRange } from './text-ranges.ts';
+import { appendLines, lineNumber, type Range, removeLines, replaceRange, replaceRanges } from './text-ranges.ts';
 
 export interface Assignment {
   readonly name: string;
@@ -10,13 +10,19 @@ export interface Assignment {
 }
 
 const NAME = String.raw`[A-Za-z_][\w.-]*`;
-const VALUE = String.raw`(?:"(?:[^"\\]|\\[\s\S])*"|'[^']*')?(?:\\\r?\n|[^\s]|[ \t]+(?=[^\s#]))*`;
-const ASSIGNMENT = new RegExp(String.raw`^[ \t]*(export[ \t]+)?(${NAME})[ \t]*=(?:[ \t]+(?=[^\s#]))?(${VALUE})`, 'gm');
+const VALUE = String.raw`(?:"(?:[^"\\]|\\[\s\S])*"|'[^']*')?(?:\\\r?\n|[^ \t\r\n]|[ \t]+(?=[^ \t\r\n#]))*`;
+const ASSIGNMENT = new RegExp(
+  String.raw`^[ \t]*(export[ \t]+)?(${NAME})[ \t]*(?:=|:(?!//))(?:[ \t]+(?=[^\s#]))?(${VALUE})`,
+  'gm',
+);
+const QUOTED_OR_COMMENT = /\\[\s\S]|"(?:[^"\\]|\\[\s\S])*"|'[^']*'|(?<!\S)#.*/g;
+/** An array, a further command or assignment, or a substitution that goes on in the next line. */
+const MORE_THAN_A_VALUE = /^\(|;(?:\s|$|export\b)|&&|\|\||[\s;][A-Za-z_]\w*=|\$\([^()]*$|^[^`]*`[^`]*$/;
 const BARE = /^[\w@%+=:,./-]*$/;
 
 /**
- * `NAME=value` lines, as shells, systemd and Compose read them. Of repeated names, the last one counts. Values are
- * written so that nothing in them is expanded.
+ * `NAME=value` lines, as shells, systemd and Compose read them, and Compose's `NAME: value`. Of repeated names, the
+ * last one counts. Values are written so that nothing in them is expanded.
  */
 export const envSyntax: ConfigSyntax = {
   isCaseSensitive: true,
@@ -27,6 +33,20 @@ export const envSyntax: ConfigSyntax = {
     return { path: [name], value: value === undefined ? value : scalarText(value) };
   },
 
+  requireEditable(text, [name]) {
+    const own = assignmentsOf(text).filter((one) => one.name === name);
+    const others = replaceRanges(
+      text,
+      own.map(({ range }) => [range, ' '.repeat(range[1] - range[0])]),
+    );
+    const hidden = new RegExp(String.raw`(?<![^\s;])${String(name).replaceAll('.', '\\.')}\+?=`).exec(unquoted(others));
+    const offset = own.find((one) => isShellCode(text, one))?.range[0] ?? hidden?.index;
+    if (offset === undefined) return;
+    throw new ConfigSyntaxError(
+      `line ${lineNumber(text, offset)} is more than one NAME=value: give the variable a line of its own, or quote its value`,
+    );
+  },
+
   read: (text) => Object.fromEntries(assignmentsOf(text).map(({ name, source }) => [name, envValue(source)])),
 
   set(text, [name], value) {
@@ -34,7 +54,10 @@ export const envSyntax: ConfigSyntax = {
     const found = all.findLast((one) => one.name === name);
     const written = value instanceof Verbatim ? value.source : sourceOf(String(value), found?.source[0]);
     if (found === undefined) return appendLines(text, [`${all.at(-1)?.isExported ? 'export ' : ''}${name}=${written}`]);
-    return replaceRange(text, [found.range[1] - found.source.length, found.range[1]], written);
+    const end = found.range[1];
+    // After an empty value, Compose would take the comment for the value.
+    const empty = /^[ \t]+#/.test(text.slice(end)) ? '""' : '';
+    return replaceRange(text, [end - found.source.length, end], written || empty);
   },
 
   remove(text, [name]) {
@@ -50,6 +73,18 @@ export function assignmentsOf(text: string): Assignment[] {
     }
     return { name, source, isExported: exported !== undefined, range: [index, index + whole.length] };
   });
+}
+
+/** The text at the same length, with its quoted parts and comments blanked out. */
+function unquoted(text: string): string {
+  return text.replaceAll(QUOTED_OR_COMMENT, (part) => '-'.repeat(part.length));
+}
+
+function isShellCode(text: string, { source, isExported, range }: Assignment): boolean {
+  const bare = unquoted(source);
+  const openQuote = /["']/.exec(bare)?.[0];
+  if (openQuote !== undefined && text.includes(openQuote, range[1])) return true;
+  return MORE_THAN_A_VALUE.test(bare) || (isExported && /^[^$`]*[ \t]\w+$/.test(bare));
 }
 
 /** A value of a format that has only strings. */

@@ -1,13 +1,18 @@
-import { type ConfigSyntax, ConfigSyntaxError, isList } from './config-syntax.ts';
+import { diffArrays } from 'diff';
+import { type ConfigSyntax, ConfigSyntaxError, isList, sharedParse } from './config-syntax.ts';
 import { scalarText } from './env-syntax.ts';
 import {
   addLinesAfter,
   appendLines,
+  lineBreakOf,
+  lineEnd,
   lineNumber,
+  nextLineStart,
   prependLines,
   type Range,
   removeLines,
   replaceRange,
+  replaceRanges,
 } from './text-ranges.ts';
 
 interface Setting {
@@ -31,8 +36,10 @@ interface Section {
   readonly settings: Setting[];
 }
 
+/** The main section of programs that use go-flags, such as lnd and btcd. */
+const MAIN_SECTION = 'Application Options';
 const HEADER = /^\s*\[([^\]]+)\]\s*(?:[#;].*)?$/;
-const WORDS = String.raw`(?:\S|[ \t]+(?=[^\s#;]))*`;
+const WORDS = String.raw`(?:[^ \t]|[ \t]+(?=[^ \t#;]))*`;
 const SETTING = new RegExp(
   String.raw`^([ \t]*)([^\s=#;[](?:[^\s=]|[ \t]+(?=[^\s=#;]))*)(?:([ \t]*=(?:[ \t]+(?=[^\s#;]))?)((?:"[^"]*")?${WORDS}))?`,
 );
@@ -42,16 +49,21 @@ const SETTING = new RegExp(
  * a list.
  */
 export const iniSyntax: ConfigSyntax = {
-  normalize({ path, value }) {
+  normalize({ path, value }, text) {
     if (path.some((part) => typeof part === 'number')) throw new ConfigSyntaxError('set the whole list instead');
     const values = value === undefined ? [] : isList(value) ? value : [value];
-    return { path: [path.join('.')], value: values.length > 1 ? values.map(scalarText) : values.map(scalarText)[0] };
+    return {
+      path: [fullName(text, path.join('.'))],
+      value: values.length > 1 ? values.map(scalarText) : values.map(scalarText)[0],
+    };
   },
 
   read(text) {
     const byName = new Map<string, string[]>();
     for (const { name, source } of settingsOf(text)) {
-      byName.set(name, [...(byName.get(name) ?? []), source.replace(/^"([^"]*)"$/, '$1')]);
+      const values = byName.get(name) ?? [];
+      values.push(source.replace(/^"([^"]*)"$/, '$1'));
+      byName.set(name, values);
     }
     return Object.fromEntries(
       [...byName].map(([name, values]) => [name, values.length > 1 ? values : values.join('')]),
@@ -64,16 +76,8 @@ export const iniSyntax: ConfigSyntax = {
     const found = settingsOf(text).filter((one) => one.name === name);
     const last = found.at(-1);
     if (last === undefined) return addSetting(text, String(name), values);
-    const added = values.slice(found.length).map((one) => lineOf(last, one));
-    return found.reduceRight(
-      (rest, setting, index) => {
-        const one = values[index];
-        return one === undefined
-          ? removeLines(rest, [setting.range])
-          : replaceRange(rest, setting.range, lineOf(setting, one));
-      },
-      addLinesAfter(text, last.range[1], added),
-    );
+    if (found.length > 1 || isList(value)) return replaceList(text, found, last, values);
+    return replaceRange(text, last.range, lineOf(last, String(value)));
   },
 
   remove(text, [name]) {
@@ -86,7 +90,7 @@ function settingsOf(text: string): Setting[] {
   return sectionsOf(text).flatMap(({ settings }) => settings);
 }
 
-function sectionsOf(text: string): Section[] {
+const sectionsOf = sharedParse((text): readonly Section[] => {
   let section: Section = { name: '', header: null, settings: [] };
   const sections = [section];
   for (const { 0: line, index } of text.matchAll(/[^\r\n]+/g)) {
@@ -103,6 +107,41 @@ function sectionsOf(text: string): Section[] {
     section.settings.push({ name: prefixOf(section) + key, indent, key, separator, source, range });
   }
   return sections;
+});
+
+/** lnd finds an option by its key alone, which repeats the name of its section: `tor.active` under `[Tor]`. */
+function fullName(text: string, name: string): string {
+  const [sections, settings] = [sectionsOf(text), settingsOf(text)];
+  if (settings.some((one) => one.name === name)) return name;
+  const isIn = (section: Section, key: string): boolean =>
+    key.toLowerCase().startsWith(`${section.name.toLowerCase()}.`);
+  const main = sections.find((one) => one.name === MAIN_SECTION);
+  if (main === undefined && !sections.some((one) => one.settings.some(({ key }) => isIn(one, key)))) return name;
+  const found = settings.findLast(({ key }) => key === name);
+  if (found !== undefined) return found.name;
+  if (name.startsWith(`${MAIN_SECTION}.`) || /^([^.]+)\.\1\./i.test(name)) return name;
+  const section = sections.find((one) => isIn(one, name)) ?? main;
+  return section === undefined ? name.replace(/^[^.]+\./, '$&$&') : prefixOf(section) + name;
+}
+
+/** Values that stay keep their lines, with the comments beside and above them. */
+function replaceList(text: string, found: readonly Setting[], model: Setting, values: readonly string[]): string {
+  const lineBreak = lineBreakOf(text);
+  const before = found.map(({ source }) => source.replace(/^"([^"]*)"$/, '$1'));
+  const lines = found.map(({ range }) => text.slice(range[0], lineEnd(text, range[1])));
+  const written = found.map(() => '');
+  let next = 0;
+  for (const { added, removed, value: items } of diffArrays(before, [...values])) {
+    for (const item of items) {
+      const line = lines[added ? before.indexOf(item) : next++] ?? lineOf(model, item);
+      if (!removed) written[Math.max(0, next - 1)] += line + lineBreak;
+    }
+  }
+  const edited = replaceRanges(
+    text,
+    found.map(({ range }, index) => [[range[0], nextLineStart(text, range[1])], written[index] ?? '']),
+  );
+  return text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '');
 }
 
 /** Adds to the section with the longest matching name, or to a new one that the first part of the name gives. */

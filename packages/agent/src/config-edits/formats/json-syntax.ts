@@ -1,6 +1,7 @@
 import type { KeyPath } from '@hoodcloud/domain/config/config-key';
 import { type MemberNode, type ObjectNode, parse, type ValueNode } from '@humanwhocodes/momoa';
 import { addItem, type Bracketed, removeItem } from './bracketed-items.ts';
+import { requireShallow } from './config-limits.ts';
 import {
   type ConfigSyntax,
   ConfigSyntaxError,
@@ -9,6 +10,7 @@ import {
   nested,
   numberFrom,
   quoted,
+  sharedParse,
 } from './config-syntax.ts';
 import { type Range, replaceRange } from './text-ranges.ts';
 
@@ -31,14 +33,15 @@ export const jsonSyntax: ConfigSyntax = {
   },
 };
 
-function rootOf(text: string): ValueNode {
+const rootOf = sharedParse((text): ValueNode => {
   try {
     return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body;
   } catch (error) {
+    if (error instanceof RangeError) throw error;
     const { line = 1 } = error as { line?: number };
     throw new ConfigSyntaxError(`line ${line} is not valid JSON`, { cause: error });
   }
-}
+});
 
 /** The deepest node on the path, and the part of the path that does not exist. */
 function descend(node: ValueNode, path: KeyPath): { node: ValueNode; rest: KeyPath } {
@@ -49,10 +52,11 @@ function descend(node: ValueNode, path: KeyPath): { node: ValueNode; rest: KeyPa
   return child === undefined ? { node, rest: path } : descend(child, rest);
 }
 
-function dataOf(text: string, node: ValueNode): ConfigValue {
+function dataOf(text: string, node: ValueNode, depth = 0): ConfigValue {
+  requireShallow(depth);
   if (node.type === 'Object')
-    return Object.fromEntries(node.members.map((one) => [nameOf(one), dataOf(text, one.value)]));
-  if (node.type === 'Array') return node.elements.map(({ value }) => dataOf(text, value));
+    return Object.fromEntries(node.members.map((one) => [nameOf(one), dataOf(text, one.value, depth + 1)]));
+  if (node.type === 'Array') return node.elements.map(({ value }) => dataOf(text, value, depth + 1));
   if (node.type === 'String' || node.type === 'Boolean') return node.value;
   return node.type === 'Null' ? null : numberFrom(text.slice(...rangeOf(node)));
 }

@@ -5,6 +5,31 @@ export function replaceRange(text: string, [start, end]: Range, replacement: str
   return text.slice(0, start) + replacement + text.slice(end);
 }
 
+export type Replacement = readonly [range: Range, text: string];
+
+/** The ranges are in order and do not overlap. */
+export function replaceRanges(text: string, replacements: readonly Replacement[]): string {
+  const endBefore = (index: number): number => replacements[index - 1]?.[0][1] ?? 0;
+  const parts = replacements.map(([[start], replacement], index) => text.slice(endBefore(index), start) + replacement);
+  return parts.join('') + text.slice(endBefore(replacements.length));
+}
+
+/** The smallest replacement that turns one text into the other. */
+export function differenceOf(before: string, after: string): Replacement {
+  const shorter = Math.min(before.length, after.length);
+  let [start, tail] = [0, 0];
+  for (const step of [4096, 1]) {
+    const next = (text: string): string => text.slice(start, start + step);
+    while (start + step <= shorter && next(before) === next(after)) start += step;
+  }
+  for (const step of [4096, 1]) {
+    const next = (text: string): string => text.slice(-tail - step, text.length - tail);
+    while (start + tail + step <= shorter && next(before) === next(after)) tail += step;
+  }
+  // Copied, because a slice would keep the whole text in memory.
+  return [[start, before.length - tail], structuredClone(after.slice(start, after.length - tail))];
+}
+
 /** The line break that the text uses. */
 export function lineBreakOf(text: string): string {
   return /\r?\n/.exec(text)?.[0] ?? '\n';
@@ -52,9 +77,7 @@ export function appendLines(text: string, lines: readonly string[]): string {
 
 /** Removes the whole lines that the ranges touch. The ranges are in order and share no line. */
 export function removeLines(text: string, ranges: readonly Range[]): string {
-  return ranges.reduceRight((rest, [start, end]) => {
-    const [from, to] = [lineStart(rest, start), nextLineStart(rest, end)];
-    if (rest[to - 1] === '\n') return replaceRange(rest, [from, to], '');
-    return rest.slice(0, from).replace(/\r?\n$/, '');
-  }, text);
+  const lines = ranges.map(([start, end]): Replacement => [[lineStart(text, start), nextLineStart(text, end)], '']);
+  const rest = replaceRanges(text, lines);
+  return text.endsWith('\n') ? rest : rest.replace(/\r?\n$/, '');
 }

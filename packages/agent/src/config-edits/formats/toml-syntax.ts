@@ -1,6 +1,7 @@
 import { isKeyWithin, type KeyPath } from '@hoodcloud/domain/config/config-key';
 import { type AST, ParseError, parseTOML } from 'toml-eslint-parser';
 import { addItem, type Bracketed, removeItem } from './bracketed-items.ts';
+import { requireShallow } from './config-limits.ts';
 import {
   type ConfigSyntax,
   ConfigSyntaxError,
@@ -10,6 +11,7 @@ import {
   isMap,
   numberFrom,
   quoted,
+  sharedParse,
 } from './config-syntax.ts';
 import {
   addLinesAfter,
@@ -17,6 +19,7 @@ import {
   indentAt,
   lineNumber,
   prependLines,
+  type Range,
   removeLines,
   replaceRange,
 } from './text-ranges.ts';
@@ -49,12 +52,15 @@ export const tomlSyntax: ConfigSyntax = {
   },
 
   remove(text, path) {
-    const found = nodesOf(text).find((one) => isKeyWithin(one.path, path))?.node;
-    return found === undefined ? text : tomlSyntax.remove(withoutNode(text, found), path);
+    const found = nodesOf(text).flatMap((one) => (isKeyWithin(one.path, path) ? [one.node] : []));
+    const pair = found[0]?.parent;
+    if (pair?.type !== 'TOMLKeyValue' || pair.parent.type !== 'TOMLInlineTable')
+      return removeLines(text, found.flatMap(ownLines));
+    return tomlSyntax.remove(removeItem(text, itemsOf(pair.parent), pair.parent.body.indexOf(pair)), path);
   },
 };
 
-function nodesOf(text: string): Located[] {
+const nodesOf = sharedParse((text): readonly Located[] => {
   try {
     return flatten(parseTOML(text, { tomlVersion: '1.1' }).body[0], []);
   } catch (error) {
@@ -63,10 +69,11 @@ function nodesOf(text: string): Located[] {
     const line = Math.min(error.lineNumber, lineNumber(text, text.trimEnd().length));
     throw new ConfigSyntaxError(`line ${line} is not valid TOML (${error.message})`, { cause: error });
   }
-}
+});
 
 /** In the order of the text, so a parent precedes its children. */
 function flatten(node: Located['node'], path: KeyPath): Located[] {
+  requireShallow(path.length);
   const self = { path, node };
   if (node.type === 'TOMLValue') return [self];
   if (node.type === 'TOMLArray')
@@ -110,12 +117,10 @@ function addKey(text: string, nodes: readonly Located[], path: KeyPath, value: C
 }
 
 /** Comments on lines of their own stay, because they may describe what follows. */
-function withoutNode(text: string, node: Located['node']): string {
-  if (node.type === 'TOMLTable') return removeLines(text, [node.key.range, ...node.body.map(({ range }) => range)]);
-  const pair = node.parent as AST.TOMLKeyValue;
-  const table = pair.parent;
-  if (table.type === 'TOMLInlineTable') return removeItem(text, itemsOf(table), table.body.indexOf(pair));
-  return removeLines(text, [pair.range]);
+function ownLines(node: Located['node']): Range[] {
+  if (node.type === 'TOMLTable') return [node.key.range];
+  const pair = node.parent;
+  return pair.type === 'TOMLKeyValue' && pair.parent.type !== 'TOMLInlineTable' ? [pair.range] : [];
 }
 
 function itemsOf(table: AST.TOMLInlineTable): Bracketed {

@@ -2,16 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KeyPath } from '@hoodcloud/domain/config/config-key';
 import { diffArrays } from 'diff';
 import {
-  type Document,
   isAlias,
   isCollection,
-  isScalar,
   isSeq,
   isMap as isYamlMap,
   type Pair,
   type ParsedNode,
-  parseDocument,
-  visit,
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
@@ -23,7 +19,6 @@ import {
   flowText,
   isList,
   nested,
-  numberFrom,
   quoted,
   valueAt,
 } from './config-syntax.ts';
@@ -33,12 +28,12 @@ import {
   indentAt,
   lineBreakOf,
   lineEnd,
-  lineNumber,
   lineStart,
   type Range,
   removeLines,
   replaceRange,
 } from './text-ranges.ts';
+import { keyName, yamlTree } from './yaml-tree.ts';
 
 type Entry = Pair<ParsedNode, ParsedNode | null>;
 
@@ -53,22 +48,10 @@ interface Found {
 const PLAIN = /^(?!(?:y|n|yes|no|on|off|true|false|null|e\d+)$)(?:--?(?=[a-z]))?[a-z_/](?:[\w./@:=+-]*[\w/])?$/i;
 
 export const yamlSyntax: ConfigSyntax = {
-  read(text) {
-    const document = documentOf(text);
-    visit(document, {
-      Scalar(role, node) {
-        if (role !== 'key' && typeof node.value === 'number') node.value = numberFrom(node.source ?? '');
-      },
-    });
-    try {
-      return document.toJS() ?? {};
-    } catch (error) {
-      throw new ConfigSyntaxError('it has an alias or a merge key that cannot be resolved', { cause: error });
-    }
-  },
+  read: (text) => yamlTree(text).data,
 
   set(text, path, value) {
-    const found = descend(documentOf(text).contents, path);
+    const found = descend(yamlTree(text).root, path);
     const { node, entry, rest } = found;
     if (rest.length > 0 && isYamlMap(node)) return addKey(text, node, rest, value);
     if (node === null || (entry === null && rest.length === path.length))
@@ -81,7 +64,7 @@ export const yamlSyntax: ConfigSyntax = {
   },
 
   remove(text, path) {
-    const { node, entry, rest } = descend(documentOf(text).contents, path.slice(0, -1));
+    const { node, entry, rest } = descend(yamlTree(text).root, path.slice(0, -1));
     const index = isYamlMap(node) && rest.length === 0 ? indexOf(node, path.at(-1)) : -1;
     if (!isYamlMap(node) || index === -1) throw new ConfigSyntaxError('it comes from a merge key (<<)');
     const entries = entriesOf(text, node);
@@ -93,15 +76,6 @@ export const yamlSyntax: ConfigSyntax = {
     return replaceRange(text, [range[0], next[0]], ''); // it shares its line with the dash of a list item
   },
 };
-
-function documentOf(text: string): Document.Parsed {
-  const document = parseDocument(text, { merge: true, prettyErrors: false, logLevel: 'error', keepSourceTokens: true });
-  const [error] = document.errors;
-  if (error === undefined) return document;
-  if (error.code === 'MULTIPLE_DOCS') throw new ConfigSyntaxError('it has more than one YAML document');
-  const kind = error.code.toLowerCase().replaceAll('_', ' ');
-  throw new ConfigSyntaxError(`line ${lineNumber(text, error.pos[0])} is not valid YAML (${kind})`, { cause: error });
-}
 
 function descend(node: ParsedNode | null, path: KeyPath, entry: Entry | null = null): Found {
   const [first, ...rest] = path;
@@ -116,7 +90,7 @@ function descend(node: ParsedNode | null, path: KeyPath, entry: Entry | null = n
 }
 
 function indexOf(map: YAMLMap.Parsed, name: string | number | undefined): number {
-  return map.items.findIndex(({ key }) => isScalar(key) && String(key.value) === name);
+  return map.items.findIndex(({ key }) => keyName(key) === name);
 }
 
 function addKey(text: string, map: YAMLMap.Parsed, path: KeyPath, value: ConfigValue): string {
@@ -173,8 +147,10 @@ function entriesOf(text: string, map: YAMLMap.Parsed): Bracketed {
 /** The end of a node's last character. The parser's range also covers the line breaks and comments after a block. */
 function endOf(text: string, node: ParsedNode): number {
   const last = isCollection(node) && !node.flow ? node.items.at(-1) : undefined;
-  if (last === undefined) return text.slice(0, node.range[1]).replace(/[ \t\r\n]+$/, '').length;
-  return endOf(text, 'key' in last ? (last.value ?? last.key) : last);
+  if (last !== undefined) return endOf(text, 'key' in last ? (last.value ?? last.key) : last);
+  let end = node.range[1];
+  while (/[ \t\r\n]/.test(text.charAt(end - 1))) end -= 1;
+  return end;
 }
 
 /** @param quote the first character of the value that is replaced, whose quotes are kept */

@@ -3,15 +3,13 @@ import { keyText } from '@hoodcloud/domain/config/config-key';
 import { type Journal, JournalFile } from '../../config-edits/change-journal.ts';
 import { type FileChange, isSameContent, revertedContent } from '../../config-edits/file-change.ts';
 import { ConfigDocument } from '../../config-edits/formats/config-document.ts';
+import { MAX_EDITED_BYTES, TOO_LARGE } from '../../config-edits/formats/config-limits.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams, ConfigFileToWrite } from '../executor/action.ts';
-
-/** A config is edited in memory while the node is down. */
-const MAX_EDITED_BYTES = 4 * 1024 * 1024;
 
 /** The configs that an attempt edited by key. */
 export const CONFIG_JOURNAL = new JournalFile<Journal>('config-changes.json');
@@ -24,8 +22,7 @@ export async function readDocument(
 ): Promise<ConfigDocument> {
   const content = await runtime.readConfig(path, MAX_EDITED_BYTES);
   if (content !== null) return ConfigDocument.parse(path, format, content);
-  const why =
-    (await runtime.configChecksum(path)) === null ? 'it does not exist' : `it is larger than ${MAX_EDITED_BYTES} bytes`;
+  const why = (await runtime.configChecksum(path)) === null ? 'it does not exist' : TOO_LARGE;
   throw new AgentError('config_edit_refused', `${path} cannot be edited: ${why}`);
 }
 

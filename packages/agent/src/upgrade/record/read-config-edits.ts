@@ -39,11 +39,12 @@ export function readConfigEdit(
   const format = CONFIG_FORMATS.find((known) => known === given);
   if (format === undefined)
     throw invalidPayload(`${field}.format`, `"${given.slice(0, 80)}" is not supported by this agent`);
-  const edits = keys.map(({ key, valueJson }, index): KeyEdit => {
+  const edits = keys.map(({ key, valueJson, typedJson }, index): KeyEdit => {
     const keyPath = parseKey(key);
     if (keyPath === null) throw invalidPayload(`${field}.keys[${index}].key`, `"${key.slice(0, 80)}" is not a key`);
     try {
-      return { path: keyPath, value: valueJson === '' ? undefined : JSON.parse(valueJson) };
+      const value = valueJson === '' ? undefined : JSON.parse(valueJson);
+      return { path: keyPath, value, ...(typedJson && { typed: JSON.parse(typedJson) }) };
     } catch {
       throw invalidPayload(`${field}.keys[${index}].value_json`, 'it is not JSON');
     }

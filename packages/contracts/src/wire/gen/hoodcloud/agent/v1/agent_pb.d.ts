@@ -2518,6 +2518,14 @@ export declare type KeyEdit = Message<"hoodcloud.agent.v1.KeyEdit"> & {
    * @generated from field: string value_json = 2;
    */
   valueJson: string;
+
+  /**
+   * The same value, with a string in place of each scalar that JSON spells differently than the manifest, such as 1.10
+   * or 0x1f. Empty if there is none.
+   *
+   * @generated from field: string typed_json = 110;
+   */
+  typedJson: string;
 };
 
 /**
