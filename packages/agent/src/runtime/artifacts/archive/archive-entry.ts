@@ -24,8 +24,3 @@ export interface ArchiveEntry {
 
 /** Called for one entry at a time, in the archive's order. */
 export type EntryVisitor = (entry: ArchiveEntry) => Promise<void>;
-
-/** Releases compress about threefold. An archive that expands a hundredfold is a decompression bomb. */
-export function mostUnpackedBytes(archiveBytes: number): number {
-  return Math.max(64 * 1024 * 1024, 100 * archiveBytes);
-}

@@ -4,16 +4,10 @@ import { writeWhole } from '../../../host/write-whole.ts';
 import type { ArchiveEntry, ArchiveToRead } from './archive-entry.ts';
 import { archiveRefused } from './archive-refusal.ts';
 
-/** No file of a release is this large, so a larger member is treated as an attempt to fill the disk. */
-const MAX_MEMBER_BYTES = 8 * 1024 ** 3;
-
-/** @throws RuntimeError `archive_refused` unless the entry is a regular file of a plausible size */
-export function requireRegularFile(url: string, { name, type, description, sizeBytes }: ArchiveEntry): void {
+/** @throws RuntimeError `archive_refused` unless the entry is a regular file */
+export function requireRegularFile(url: string, { name, type, description }: ArchiveEntry): void {
   if (type !== 'file') {
     throw archiveRefused(url, `"${name}" is ${description}, not a regular file: name the file itself`);
-  }
-  if (sizeBytes > MAX_MEMBER_BYTES) {
-    throw archiveRefused(url, `"${name}" declares ${sizeBytes} bytes; the limit is ${MAX_MEMBER_BYTES}`);
   }
 }
 

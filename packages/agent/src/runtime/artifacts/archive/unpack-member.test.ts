@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checksumOf } from '../../../host/file-hash.ts';
 import { HostError } from '../../../host/host-error.ts';
 import { type Unpacking, unpackMember } from './unpack-member.ts';
+import { checkPackageLimits } from './walk-archive.ts';
 
 const BINARY = randomBytes(300_000);
 const OTHER = randomBytes(5_000);
@@ -148,6 +150,23 @@ it('refuses an archive that expands excessively before its member', async () => 
   await writeFile(archive(), tarGz({ path: 'zeros', content: zeros }, file));
   await expect(unpack('bin/node')).rejects.toThrow(/grows to more than/);
   expect(await OUT()).toEqual([]);
+});
+
+it('refuses a zip that expands excessively before it writes anything', async () => {
+  await writeFile(archive(), zipOf('node', { declared: 400 * 2 ** 20 }));
+  await expect(unpack('node', { requireSpace: () => expect.unreachable() })).rejects.toThrow(/grows to more than/);
+});
+
+it.runIf(existsSync('/usr/bin/dpkg-deb'))('holds a Debian package to the same limit', async () => {
+  const check = () => {
+    pack('dpkg-deb', '--nocheck', '-Zgzip', '-z1', '--build', '.', archive());
+    return checkPackageLimits({ path: archive(), url: URL, signal: new AbortController().signal });
+  };
+  await mkdir(join(folder, 'in', 'DEBIAN'));
+  await writeFile(join(folder, 'in', 'DEBIAN', 'control'), 'Package: node\n');
+  await expect(check()).resolves.toBeUndefined();
+  await writeFile(join(folder, 'in', 'bin', 'node'), Buffer.alloc(65 * 2 ** 20));
+  await expect(check()).rejects.toThrow(/grows to more than/);
 });
 
 /** A zip with one entry whose header says what we like. */

@@ -5,12 +5,12 @@ import { requireFreeSpace } from '../../../host/free-space.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { ancestorsOf } from '../../../host/resolve-links.ts';
 import type { TreeEntry } from '../../tree/tree-entry.ts';
-import { type ArchiveEntry, type ArchiveToRead, mostUnpackedBytes } from './archive-entry.ts';
+import type { ArchiveEntry, ArchiveToRead } from './archive-entry.ts';
+import { ArchiveLimits } from './archive-limits.ts';
 import { archiveRefused, entryName, leavesFolder } from './archive-refusal.ts';
 import { readMember, requireRegularFile } from './member-file.ts';
 import { walkArchive } from './walk-archive.ts';
 
-const MAX_ENTRIES = 50_000;
 /** Resource forks that the archiver of macOS adds next to the top directory. */
 const MAC_METADATA = /^(__MACOSX(\/|$)|\._[^/]*$)/;
 
@@ -21,7 +21,7 @@ const MAC_METADATA = /^(__MACOSX(\/|$)|\._[^/]*$)/;
  * @throws RuntimeError `archive_unsupported`, `archive_refused`; HostError `disk_full`
  */
 export async function unpackTree(archive: ArchiveToRead, directory: string): Promise<TreeEntry[]> {
-  const tree = new TreeWriter(archive, directory, mostUnpackedBytes((await stat(archive.path)).size));
+  const tree = new TreeWriter(archive, directory, new ArchiveLimits(archive.url, (await stat(archive.path)).size));
   return explainingHostErrors(`unpack ${archive.url} to ${directory}`, async () => {
     await walkArchive(archive, (entry) => tree.add(entry));
     return tree.finish();
@@ -31,20 +31,19 @@ export async function unpackTree(archive: ArchiveToRead, directory: string): Pro
 class TreeWriter {
   readonly #archive: ArchiveToRead;
   readonly #directory: string;
-  readonly #mostBytes: number;
+  readonly #limits: ArchiveLimits;
   readonly #entries = new Map<string, TreeEntry>();
-  #bytes = 0;
 
-  constructor(archive: ArchiveToRead, directory: string, mostBytes: number) {
+  constructor(archive: ArchiveToRead, directory: string, limits: ArchiveLimits) {
     this.#archive = archive;
     this.#directory = directory;
-    this.#mostBytes = mostBytes;
+    this.#limits = limits;
   }
 
   async add(entry: ArchiveEntry): Promise<void> {
     const { name: path, type } = entry;
     if (path === '' || MAC_METADATA.test(path)) return;
-    if (this.#entries.size >= MAX_ENTRIES) throw this.#refused(`it has more than ${MAX_ENTRIES} entries`);
+    this.#limits.checkEntries(this.#entries.size); // with the directories that only the names imply
     for (const parent of ancestorsOf(path).toReversed()) await this.#addDirectory(parent);
     if (type === 'directory') return this.#addDirectory(path);
     if (this.#entries.has(path)) throw this.#refused(`it contains "${path}" twice`);
@@ -72,10 +71,6 @@ class TreeWriter {
 
   async #file(entry: ArchiveEntry): Promise<TreeEntry> {
     requireRegularFile(this.#archive.url, entry);
-    this.#bytes += entry.sizeBytes;
-    if (this.#bytes > this.#mostBytes) {
-      throw this.#refused(`it grows to more than ${this.#mostBytes} bytes while it is unpacked`);
-    }
     await requireFreeSpace(this.#directory, entry.sizeBytes, 4);
     const target = join(this.#directory, entry.name);
     const file = await open(target, 'wx', 0o600);

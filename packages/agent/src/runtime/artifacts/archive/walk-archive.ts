@@ -1,6 +1,7 @@
 import type { ArchiveToRead, EntryVisitor } from './archive-entry.ts';
 import { archiveFormat } from './archive-format.ts';
 import { explainArchiveError } from './archive-refusal.ts';
+import { decompress, outputOf } from './decompress.ts';
 import { walkTar } from './walk-tar.ts';
 import { walkZip } from './walk-zip.ts';
 
@@ -11,8 +12,22 @@ import { walkZip } from './walk-zip.ts';
 export async function walkArchive(archive: ArchiveToRead, visit: EntryVisitor): Promise<void> {
   const format = await archiveFormat(archive.path, archive.url);
   try {
-    await (format === 'zip' ? walkZip(archive, visit) : walkTar(archive, format, visit));
+    await (format === 'zip' ? walkZip(archive, visit) : walkTar(archive, decompress(archive.path, format), visit));
   } catch (error) {
     throw explainArchiveError(error, archive.url, archive.signal);
+  }
+}
+
+/**
+ * Holds both archives inside a .deb to the limits of any other, because dpkg has none. Writes nothing.
+ * @throws RuntimeError `archive_refused`
+ */
+export async function checkPackageLimits(deb: ArchiveToRead): Promise<void> {
+  try {
+    for (const part of ['--ctrl-tarfile', '--fsys-tarfile']) {
+      await walkTar(deb, outputOf(['dpkg-deb', part], deb.path), async () => undefined);
+    }
+  } catch (error) {
+    throw explainArchiveError(error, deb.url, deb.signal);
   }
 }

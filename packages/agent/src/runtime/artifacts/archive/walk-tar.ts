@@ -1,10 +1,9 @@
 import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import type { ReadEntry } from 'tar';
-import { type ArchiveEntry, type ArchiveToRead, type EntryVisitor, mostUnpackedBytes } from './archive-entry.ts';
-import type { Compression } from './archive-format.ts';
+import type { ArchiveEntry, ArchiveToRead, EntryVisitor } from './archive-entry.ts';
+import { ArchiveLimits } from './archive-limits.ts';
 import { archiveRefused, entryName, leavesFolder } from './archive-refusal.ts';
-import { decompress } from './decompress.ts';
 
 const TYPES: Readonly<Record<string, ArchiveEntry['type']>> = {
   File: 'file',
@@ -16,9 +15,14 @@ const TYPES: Readonly<Record<string, ArchiveEntry['type']>> = {
 };
 
 /** Feeds the parser with backpressure. No visitor is still running when it settles. */
-export async function walkTar(archive: ArchiveToRead, compression: Compression, visit: EntryVisitor): Promise<void> {
+export async function walkTar(
+  archive: ArchiveToRead,
+  tar: AsyncIterable<Uint8Array>,
+  visit: EntryVisitor,
+): Promise<void> {
   const { Parser } = await import('tar'); // loaded on demand, to keep the agent's memory low
   const { path, url } = archive;
+  const limits = new ArchiveLimits(url, (await stat(path)).size);
   const failure = new AbortController();
   const signal = AbortSignal.any([archive.signal, failure.signal]);
   const fail = (error: unknown) => failure.abort(error);
@@ -26,7 +30,9 @@ export async function walkTar(archive: ArchiveToRead, compression: Compression, 
   const visitNext = async (entry: ReadEntry) => {
     signal.throwIfAborted();
     if (leavesFolder(entry.path)) throw archiveRefused(url, `"${entry.path}" points outside the archive`);
-    await visit(entryOf(entry, signal));
+    const visited = entryOf(entry, signal);
+    limits.admit(visited);
+    await visit(visited);
     entry.resume();
   };
   const parser = new Parser({
@@ -36,15 +42,20 @@ export async function walkTar(archive: ArchiveToRead, compression: Compression, 
     },
   });
   parser.on('error', fail);
+  let hasEnded = false;
+  parser.on('eof', () => {
+    hasEnded = true;
+  });
   // The parser skips types that it does not know, such as sparse files, and the release would lack them.
   parser.on('ignoredEntry', ({ path, type }: ReadEntry) => fail(archiveRefused(url, `"${path}" is a ${type}`)));
-  const most = mostUnpackedBytes((await stat(path)).size);
   try {
     let bytes = 0;
-    for await (const chunk of decompress(path, compression)) {
+    for await (const chunk of tar) {
       signal.throwIfAborted();
       bytes += chunk.length;
-      if (bytes > most) throw archiveRefused(url, `it grows to more than ${most} bytes while it is unpacked`);
+      limits.checkBytes(bytes);
+      // The parser would append whatever follows the last entry to one growing buffer.
+      if (hasEnded) continue;
       if (!parser.write(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)))
         await once(parser, 'drain', { signal });
     }

@@ -1,6 +1,7 @@
 import { text } from 'node:stream/consumers';
 import type { Entry, ZipFile } from 'yauzl';
 import type { ArchiveEntry, ArchiveToRead, EntryVisitor } from './archive-entry.ts';
+import { ArchiveLimits } from './archive-limits.ts';
 import { archiveRefused, entryName } from './archive-refusal.ts';
 
 const STORED = 0;
@@ -19,9 +20,19 @@ export async function walkZip({ path, url, signal }: ArchiveToRead, visit: Entry
   const { openPromise } = await import('yauzl'); // loaded on demand, to keep the agent's memory low
   const zip = await openPromise(path, { autoClose: false });
   try {
-    for await (const entry of zip.eachEntry()) {
+    const limits = new ArchiveLimits(url, zip.fileSize);
+    limits.checkEntries(zip.entryCount);
+    // A zip lists its entries, so one past a limit is refused before anything is written.
+    const entries: ArchiveEntry[] = [];
+    for await (const listed of zip.eachEntry()) {
       signal.throwIfAborted();
-      await visit(entryOf(zip, entry, url));
+      const entry = entryOf(zip, listed, url);
+      limits.admit(entry);
+      entries.push(entry);
+    }
+    for (const entry of entries) {
+      signal.throwIfAborted();
+      await visit(entry);
     }
   } finally {
     zip.close();

@@ -4,7 +4,9 @@ import { hashFile } from '../../../host/file-hash.ts';
 import { requireFreeSpace } from '../../../host/free-space.ts';
 import { readTextIfThere } from '../../../host/read-if-there.ts';
 import { resolveLinks } from '../../../host/resolve-links.ts';
+import { isDebianPackage } from '../../artifacts/archive/archive-format.ts';
 import { memberMissing } from '../../artifacts/archive/archive-refusal.ts';
+import { checkPackageLimits } from '../../artifacts/archive/walk-archive.ts';
 import { packageOf } from '../../artifacts/package-owner.ts';
 import type { WantedArtifact } from '../../contract/runtime-adapter.ts';
 import { syncTree } from '../../tree/copy-tree.ts';
@@ -60,6 +62,7 @@ export async function stagePackage(
   await makeStaging(staging);
   await chmod(staging, 0o700); // until it is accepted, nobody may run a setuid program from it
   await rename(download, deb);
+  if (!isBackup && (await isDebianPackage(deb))) await checkPackageLimits({ path: deb, url: from.url, signal });
   const field = async (name: string) => (await query('dpkg-deb', ['--field', deb, name], signal)).trim();
   const [own, kibibytes] = await Promise.all([field('Package'), field('Installed-Size')]);
   if (own !== name) throw packageRefused(`the download is the package ${own}, but ${installPath} belongs to ${name}`);
