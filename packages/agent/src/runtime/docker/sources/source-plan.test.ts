@@ -80,6 +80,21 @@ it.each<[string, Files, Files, Scene?]>([
   ],
   ['a default, without .env', { 'compose.yaml': service('image: org/noded:%{TAG:-v1}') }, { '.env': `TAG=${V2}\n` }],
   [
+    'a variable that an included file may use',
+    { 'compose.yaml': `include: [b.yaml]\n${service('image: org/noded:%TAG')}`, '.env': 'TAG=v1\n' },
+    { 'compose.yaml': `include: [b.yaml]\n${service(PINNED)}` },
+  ],
+  [
+    'a variable that .env uses after a colon',
+    { 'compose.yaml': service('image: org/noded:%TAG'), '.env': 'TAG=v1\nSIGNER: org/signer:%TAG\n' },
+    { 'compose.yaml': service(PINNED) },
+  ],
+  [
+    'an image that another service inherits',
+    { 'compose.yaml': `${service('image: org/noded:%TAG')}  standby:\n    extends: node\n`, '.env': 'TAG=v1\n' },
+    { 'compose.yaml': `${service(PINNED)}  standby:\n    extends: node\n    image: "org/noded:%TAG"\n` },
+  ],
+  [
     'a variable of the shell',
     { 'compose.yaml': service('image: org/noded:%{TAG}') },
     { 'compose.yaml': service(PINNED) },
@@ -244,4 +259,16 @@ it.each<[Files, Scene, string, string]>([
 ])('refuses %j', async (files, scene, code, message) => {
   await expect(upgrade(files, scene)).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
   expect(await filesNow()).toEqual(files);
+});
+
+it.each<[string, Files]>([
+  [
+    'extends node and would change with it',
+    { 'b.yaml': 'services: { standby: { extends: { file: compose.yaml, service: node } } }' },
+  ],
+  ['expand to more than 4 MiB', { '.env': `A=x\n${'A=%A%A\n'.repeat(40)}` }],
+  ['larger than the limit of 4 MiB', { '.env': '#'.repeat(2 ** 22 + 1) }],
+])('refuses a project: %s', async (message, files) => {
+  const refused = upgrade({ 'compose.yaml': `include: [b.yaml]\n${service('image: org/noded:v1')}`, ...files });
+  await expect(refused).rejects.toMatchObject({ code: 'compose_refused', message: expect.stringContaining(message) });
 });

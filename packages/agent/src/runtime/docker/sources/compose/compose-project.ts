@@ -2,13 +2,15 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { ConfigFormat, KeyPath } from '@hoodcloud/domain/config/config-key';
 import type { FileChange } from '../../../../config-edits/file-change.ts';
 import { ConfigDocument } from '../../../../config-edits/formats/config-document.ts';
+import { MAX_EDITED_BYTES } from '../../../../config-edits/formats/config-limits.ts';
 import { type ConfigValue, isMap, Verbatim, valueAt } from '../../../../config-edits/formats/config-syntax.ts';
 import { assignmentsOf } from '../../../../config-edits/formats/env-syntax.ts';
 import { errnoOf } from '../../../../errors/agent-error.ts';
 import { readBytesIfThere } from '../../../../host/read-if-there.ts';
 import { RuntimeError } from '../../../contract/runtime-adapter.ts';
 import type { ContainerInspect } from '../../api/container-inspect.ts';
-import { expand, timesUsed, type Variables } from './interpolation.ts';
+import { type ComposeFile, hasReferences, referencedFiles, servicesExtending } from './compose-references.ts';
+import { expand, expansionLimit, timesUsed, type Variables } from './interpolation.ts';
 
 /** Where an upgrade writes: in the file that sets a value, in the project's override file, or nowhere. */
 export type ComposeMode = 'edit' | 'override' | 'ignore';
@@ -35,6 +37,8 @@ interface Parts {
   /** Later ones override earlier ones. */
   readonly files: readonly Draft[];
   readonly envFiles: readonly Draft[];
+  /** Files that are only read, for their `extends`. */
+  readonly referenced: readonly ComposeFile[];
   /** In override mode, the only file that is written. */
   readonly override: Draft | null;
 }
@@ -68,10 +72,12 @@ export class ComposeProject {
     }
     const envFiles = (await Promise.all(paths(label('project.environment_file') || '.env').map(envDraftOf))).flat();
     const override = mode === 'override' ? await overrideOf(files, envFiles) : null;
+    const all = [...new Set(override ? [...files, override] : files)];
     return new ComposeProject({
       service,
       directory,
-      files: [...new Set(override ? [...files, override] : files)],
+      files: all,
+      referenced: await referencedFiles(all, { directory, variables: variablesOf(envFiles) }),
       envFiles,
       override,
     });
@@ -87,12 +93,7 @@ export class ComposeProject {
 
   /** The variables of the project's env files. Those of the operator's shell are unknown. */
   get variables(): Variables {
-    const variables: Record<string, string> = {};
-    for (const { name, source } of this.#parts.envFiles.flatMap(({ document }) => assignmentsOf(document.text))) {
-      const value = source.replace(/^(["'])([\s\S]*)\1$/, '$2');
-      variables[name] = source.startsWith("'") ? value : expand(value, variables);
-    }
-    return variables;
+    return variablesOf(this.#parts.envFiles);
   }
 
   /** A setting of the service in each file that has it, before variables are substituted. The last one counts. */
@@ -118,11 +119,12 @@ export class ComposeProject {
   /** Whether a variable has one use in the whole project, so that a new value changes nothing else. */
   isUsedOnce(name: string): boolean {
     const { files, envFiles } = this.#parts;
+    if (files.some(hasReferences)) return false;
     const sections = files.flatMap(({ document: { data } }) => Object.entries(isMap(data) ? data : {}));
     // Extension fields count where an alias uses them.
     const used = [
       ...sections.filter(([section]) => !section.startsWith('x-')),
-      ...envFiles.map(({ document }) => document.data),
+      ...envFiles.flatMap(({ document }) => assignmentsOf(document.text).map(({ source }) => source)),
     ];
     return timesUsed(name, JSON.stringify(used)) === 1;
   }
@@ -138,7 +140,33 @@ export class ComposeProject {
     const version = files[0]?.document.get(['version']);
     if (file.before === null && version !== undefined)
       file.document = file.document.edit([{ path: ['version'], value: version }]);
+    this.#keepInExtending(file, key);
     edit(file, this.#pathOf(key), value);
+  }
+
+  /**
+   * Gives the services that inherit a key from this one its present value as their own. That is not among the keys to
+   * revert in a file that was changed since, because such a service may have had its own upgrade by then.
+   * @throws RuntimeError `compose_refused`
+   */
+  #keepInExtending(base: Draft, key: KeyPath): void {
+    const { files, referenced, service, directory, override } = this.#parts;
+    const context = { directory, variables: this.variables };
+    const value = base.document.get(this.#pathOf(key));
+    for (const file of [...files, ...referenced]) {
+      const draft = (override ? [override] : files).find((one) => one === file);
+      const inheriting = servicesExtending(file, base, service, context).filter(
+        (name) => name !== service && file.document.get(['services', name, ...key]) === undefined,
+      );
+      if (inheriting.length === 0) continue;
+      if (draft === undefined || value === undefined) {
+        throw new RuntimeError(
+          'compose_refused',
+          `the service ${inheriting[0]} in ${file.path} extends ${service} and would change with it: give it its own "${key.join('.')}"`,
+        );
+      }
+      draft.document = draft.document.edit(inheriting.map((name) => ({ path: ['services', name, ...key], value })));
+    }
   }
 
   /** @returns false if the project can have no env file */
@@ -151,7 +179,7 @@ export class ComposeProject {
 
   changes(): FileChange[] {
     return [...this.#parts.files, ...this.#parts.envFiles]
-      .filter(({ keys }) => keys.length > 0)
+      .filter(({ keys, before, document }) => keys.length > 0 || before?.equals(document.content) === false)
       .map(({ path, before, document, format, keys }) => ({
         path,
         before,
@@ -171,6 +199,16 @@ export function scalarOf(value: ConfigValue | undefined): string | null {
   return value === undefined || typeof value === 'object' ? null : String(value);
 }
 
+function variablesOf(envFiles: readonly Draft[]): Variables {
+  const variables: Record<string, string> = {};
+  const counted = expansionLimit();
+  for (const { name, source } of envFiles.flatMap(({ document }) => assignmentsOf(document.text))) {
+    const value = source.replace(/^(["'])([\s\S]*)\1$/, '$2');
+    variables[name] = source.startsWith("'") ? value : expand(value, variables, counted);
+  }
+  return variables;
+}
+
 function edit(file: Draft, path: KeyPath, value: ConfigValue): void {
   const edited = file.document.edit([{ path, value }]);
   if (edited === file.document) return;
@@ -179,7 +217,7 @@ function edit(file: Draft, path: KeyPath, value: ConfigValue): void {
 }
 
 async function draftOf(path: string, format: ConfigFormat): Promise<Draft> {
-  const before = await readBytesIfThere(path);
+  const before = await readBytesIfThere(path, MAX_EDITED_BYTES);
   return {
     path,
     format,

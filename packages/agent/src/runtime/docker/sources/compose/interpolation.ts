@@ -1,17 +1,35 @@
+import { RuntimeError } from '../../../contract/runtime-adapter.ts';
+
 export type Variables = Readonly<Record<string, string>>;
 
 /** `$$`, `$NAME`, or `${NAME}` with an optional operator and its word, which may hold one more level of braces. */
 const VARIABLE = /\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:(:?[-+?])((?:[^{}]|\{[^{}]*\})*))?\})/g;
 
+/** Forty lines of `A=$A$A` would fill any memory. */
+const MAX_EXPANDED = 4 * 2 ** 20;
+
+/** Counts the texts that variables expand to, and passes them on. It throws RuntimeError `compose_refused`. */
+export function expansionLimit(): (text: string) => string {
+  let total = 0;
+  return (text) => {
+    total += text.length;
+    if (total <= MAX_EXPANDED) return text;
+    throw new RuntimeError(
+      'compose_refused',
+      `the variables of the container's .env file or Dockerfile expand to more than ${MAX_EXPANDED / 2 ** 20} MiB: look for one that repeats itself`,
+    );
+  };
+}
+
 /** Substitutes variables as Compose does in its files, and Docker in a `FROM`. */
-export function expand(text: string, variables: Variables): string {
+export function expand(text: string, variables: Variables, counted = expansionLimit()): string {
   return text.replaceAll(VARIABLE, (_, bare?: string, braced?: string, operator = '', word = '') => {
     const name = bare ?? braced;
     if (name === undefined) return '$';
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
     const isSet = operator.startsWith(':') ? Boolean(value) : value !== undefined;
-    if (operator.endsWith('+')) return isSet ? expand(word, variables) : '';
-    return isSet || !operator.endsWith('-') ? (value ?? '') : expand(word, variables);
+    if (operator.endsWith('+')) return isSet ? expand(word, variables, counted) : '';
+    return isSet || !operator.endsWith('-') ? counted(value ?? '') : expand(word, variables, counted);
   });
 }
 

@@ -1,10 +1,13 @@
 import type { FileChange } from '../../../../config-edits/file-change.ts';
 import { type Range, replaceRange } from '../../../../config-edits/formats/text-ranges.ts';
 import { readBytesIfThere } from '../../../../host/read-if-there.ts';
+import { RuntimeError } from '../../../contract/runtime-adapter.ts';
 import { isSameRepository, withoutTag } from '../../api/image-reference.ts';
 import { referencesOf, setThroughVariable, type TaggedImage } from '../compose/compose-image.ts';
-import { expand, solveLastVariable, timesUsed, type Variables } from '../compose/interpolation.ts';
+import { expand, expansionLimit, solveLastVariable, timesUsed, type Variables } from '../compose/interpolation.ts';
 import { type BuildRecipe, setBuildArg, writtenArgs } from './build-recipe.ts';
+
+const MAX_DOCKERFILE_BYTES = 256 * 1024;
 
 /** A `FROM` that names the vendor's image. */
 interface Base {
@@ -25,15 +28,22 @@ export interface Wrapper {
 
 /** Null if no stage of the recipe's Dockerfile starts from an image of this repository. */
 export async function wrapperOf(recipe: BuildRecipe, repository: string): Promise<Wrapper | null> {
-  const content = await readBytesIfThere(recipe.dockerfile);
+  const content = await readBytesIfThere(recipe.dockerfile, MAX_DOCKERFILE_BYTES);
   if (content === null) return null;
+  if (content.length > MAX_DOCKERFILE_BYTES) {
+    throw new RuntimeError(
+      'build_failed',
+      `${recipe.dockerfile} is larger than the limit of ${MAX_DOCKERFILE_BYTES / 1024} KiB`,
+    );
+  }
   const source = content.toString('latin1');
   const { DockerfileParser } = await import('dockerfile-ast');
   const dockerfile = DockerfileParser.parse(source.replace(/^\xef\xbb\xbf/, '   '));
   const variables: Record<string, string> = {};
+  const counted = expansionLimit();
   for (const property of dockerfile.getInitialARGs().flatMap((arg) => arg.getProperties())) {
     const name = property.getName();
-    variables[name] = recipe.args[name] ?? expand(property.getValue() ?? '', variables);
+    variables[name] = recipe.args[name] ?? expand(property.getValue() ?? '', variables, counted);
   }
   const lines = source.split('\n');
   const offset = ({ line, character }: { line: number; character: number }) =>
