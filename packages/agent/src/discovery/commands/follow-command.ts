@@ -3,7 +3,8 @@ import { splitConfigOption, variablesInForce } from '../../runtime/cosmovisor/se
 import type { Command, HostFacts, Service } from '../facts/host-facts.ts';
 import { fileOf, readFileOf } from '../facts/service-paths.ts';
 import { type Invocation, inlineScriptIndex, invocationOf, isShell, plainName } from './invocation.ts';
-import { commandsOfScript } from './shell-script.ts';
+import { environmentKey } from './script-variables.ts';
+import { commandsOfScript, MAX_STATEMENTS } from './shell-script.ts';
 import { UNKNOWN } from './shell-words.ts';
 import { variablesOf } from './unit-command.ts';
 
@@ -13,7 +14,10 @@ const LAUNCHER =
   /^(exec|env|nice|ionice|taskset|numactl|chrt|nohup|setsid|stdbuf|flock|timeout|tini|tini-static|dumb-init|docker-init)$/;
 /** Scripts may call each other, or themselves. */
 const MAX_DEPTH = 6;
-const MAX_STEPS = 2_000;
+const MAX_STEPS = 2 * MAX_STATEMENTS;
+/** Of all the scripts of one service, counted each time that one is called. */
+const MAX_SCRIPT_CHARACTERS = 2 * 2 ** 20;
+const BUILTIN = /^(echo|printf|test|\[\[?|:|true|false|set|unset|shift|exit|return|fi|done|esac|\})$/;
 
 /** Whether the program only runs another one. */
 export function isLauncher(program: string): boolean {
@@ -64,8 +68,13 @@ export async function findProgram(
 export async function followCommand(host: HostFacts, service: Service): Promise<Invocation[]> {
   const found: Invocation[] = [];
   const followed = new Set<string>();
-  const textOf = async (path: string): Promise<string | null> =>
-    (await readFileOf(host, service, path))?.toString('utf8') ?? null;
+  let characters = 0;
+  const textOf = async (path: string): Promise<string | null> => {
+    if (characters > MAX_SCRIPT_CHARACTERS) return null;
+    const text = (await readFileOf(host, service, path))?.toString('utf8') ?? null;
+    characters += text?.length ?? 0;
+    return text;
+  };
 
   async function followScript(script: string, start: Command, depth: number, changesUser: boolean): Promise<void> {
     for (const inner of await commandsOfScript(script, start, textOf)) await follow(inner, depth + 1, changesUser);
@@ -75,7 +84,8 @@ export async function followCommand(host: HostFacts, service: Service): Promise<
   async function launched({ argv, env, cwd }: Command): Promise<Command | null> {
     for (const [index, word] of argv.entries()) {
       if (index === 0 || /^(-|\d|\w+=)/.test(word) || /^-[ug]$|^--(user|group)$/.test(argv[index - 1] ?? '')) continue;
-      const inner = { argv: argv.slice(index), env: { ...env, ...variablesOf(argv.slice(1, index)) }, cwd };
+      const added = variablesOf(argv.slice(1, index));
+      const inner = { argv: argv.slice(index), env: Object.keys(added).length === 0 ? env : { ...env, ...added }, cwd };
       const isOnlyOperand = argv[0] === 'exec' || service.root === null;
       if (isOnlyOperand || (await findProgram(host, service, { ...inner, program: word })) !== null) return inner;
     }
@@ -84,8 +94,8 @@ export async function followCommand(host: HostFacts, service: Service): Promise<
 
   async function follow(command: Command, depth: number, changesUser: boolean): Promise<void> {
     const [program = '', ...args] = command.argv;
-    const key = JSON.stringify([command.argv, command.cwd, command.env, changesUser]);
-    if (depth > MAX_DEPTH || followed.size > MAX_STEPS || followed.has(key)) return;
+    const key = JSON.stringify([command.argv, command.cwd, environmentKey(command.env), changesUser]);
+    if (BUILTIN.test(program) || depth > MAX_DEPTH || followed.size > MAX_STEPS || followed.has(key)) return;
     followed.add(key);
     if (isShell(program)) {
       const at = inlineScriptIndex(command.argv);

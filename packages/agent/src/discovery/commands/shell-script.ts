@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import type { Command } from '../facts/host-facts.ts';
+import { ScriptVariables } from './script-variables.ts';
 import { expandWord, statementsOf, UNKNOWN } from './shell-words.ts';
 
 const OPENS = new Set(['if', 'case']);
@@ -9,6 +10,7 @@ const DECLARES = new Set(['export', 'local', 'declare', 'readonly']);
 const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
 const OWN_DIRECTORY = /\$\(\s*dirname\s+"?\$(?:0|\{0\}|\{BASH_SOURCE(?:\[0\])?\})"?\s*\)/g;
 const MAX_SOURCED = 8;
+export const MAX_STATEMENTS = 10_000;
 
 /**
  * The commands that a shell script may run, found without running it. A variable that is set in a branch is unknown
@@ -21,14 +23,13 @@ export async function commandsOfScript(
   start: Command,
   readSourced: (path: string) => Promise<string | null>,
 ): Promise<Command[]> {
-  const variables = new Map<string, readonly string[]>([
-    ...Object.entries(start.env).map(([name, value]) => [name, [value]] as const),
-    ...start.argv.map((word, index) => [String(index), [word]] as const),
-    ...['@', '*'].map((name) => [name, start.argv.slice(1)] as const),
-  ]);
+  const variables = new ScriptVariables();
+  for (const [name, value] of [...Object.entries(start.env), ...start.argv.entries()])
+    variables.set(String(name), [value]);
+  for (const name of ['@', '*']) variables.set(name, start.argv.slice(1));
   const expand = (word: string, splits = true): string[] => expandWord(word, (name) => variables.get(name), splits);
   variables.set('_own_directory', [dirname(start.argv[0] ?? UNKNOWN)]);
-  const pending = statementsOf(script.replace(OWN_DIRECTORY, () => '$_own_directory'));
+  const pending = limitedStatements(script.replace(OWN_DIRECTORY, () => '$_own_directory'));
   const commands: Command[] = [];
   let { cwd } = start;
   let [branches, sourced] = [0, 0];
@@ -58,11 +59,16 @@ export async function commandsOfScript(
     if (program === 'cd') cwd = resolve(cwd, operand);
     else if (program === '.' || program === 'source') {
       const text = sourced++ < MAX_SOURCED ? await readSourced(resolve(cwd, operand)) : null;
-      pending.unshift(...statementsOf(text ?? ''));
+      pending.unshift(...limitedStatements(text ?? ''));
     } else if (program !== undefined) {
-      const env = Object.fromEntries([...variables].map(([name, value]) => [name, value.join(' ')]));
-      commands.push({ argv, env, cwd });
+      commands.push({ argv, env: variables.environment(), cwd });
     }
   }
   return commands;
+}
+
+/** A longer script is not followed at all, because its beginning alone could name the wrong program. */
+function limitedStatements(script: string): string[][] {
+  const statements = statementsOf(script);
+  return statements.length > MAX_STATEMENTS ? [] : statements;
 }
