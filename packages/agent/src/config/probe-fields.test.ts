@@ -21,7 +21,7 @@ it('reads endpoints and validators', () => {
   expect(parse(withAuth('{ type: cookie, file: /var/lib/node/.cookie }'))?.endpoints).toEqual({
     rpc: { url: 'http://node', auth: { type: 'cookie', file: '/var/lib/node/.cookie' } },
   });
-  expect(parse(`validators: [7, "8", "${KEY}"]`)?.validators).toEqual([7, '8', KEY]);
+  expect(parse(`validators: [7, "8", "${KEY}", ${KEY}]`)?.validators).toEqual([7, '8', KEY, KEY]);
 });
 
 it.each([
@@ -30,7 +30,6 @@ it.each([
   [withAuth('{ type: bearer, token: t, token_file: /t }'), /endpoints\.rpc\.auth: set either token or token_file/],
   [withAuth('{ type: digest }'), /endpoints\.rpc\.auth.*basic.*cookie.*bearer/],
   ['endpoints: { rpc: { url: "http://node", allow: ["/a?b"] } }', /allow\[0\]: .*without a query/],
-  [`validators: [${KEY}]`, /validators\[0\]: .*public key in quotes/],
   ['validators: ["0xab"]', /validators\[0\]: .*96 hex digits/],
   ['validators: [-1]', /validators\[0\]: expected a validator index/],
 ])('refuses %s with its line and field', (fields, message) => {

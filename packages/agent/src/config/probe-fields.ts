@@ -46,8 +46,7 @@ const endpoint = z.strictObject({
 });
 export type EndpointConfig = z.output<typeof endpoint>;
 
-/** YAML reads an unquoted public key as a hexadecimal number, which cannot hold it. */
-const error = 'expected a validator index, or a public key in quotes ("0x" and 96 hex digits)';
+const error = 'expected a validator index, or a public key ("0x" and 96 hex digits)';
 const validator = z.union(
   [z.int({ error }).check(z.gte(0, { error })), z.string().check(z.regex(/^(\d{1,15}|0x[0-9a-fA-F]{96})$/, { error }))],
   { error },

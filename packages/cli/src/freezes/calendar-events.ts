@@ -54,13 +54,23 @@ export interface WholeEvent {
   readonly changed: readonly ICAL.Component[];
 }
 
+/** The end of an all-day event is exclusive, but people write its one day twice, and calendars show it on that day. */
+function lastingItsDay(event: ICAL.Component): ICAL.Component {
+  const { startDate, endDate } = new ICAL.Event(event, { exceptions: [] });
+  if (startDate.isDate && String(startDate) === String(endDate)) {
+    event.removeAllProperties('dtend');
+    event.removeAllProperties('duration');
+  }
+  return event;
+}
+
 /** Groups events by UID. Among duplicates, the highest SEQUENCE wins. */
 function eventsOf(calendars: readonly ICAL.Component[]): WholeEvent[] {
   const byUid = new Map<string, ICAL.Component[]>();
   for (const event of calendars.flatMap((one) => one.getAllSubcomponents('vevent'))) {
     const uid = String(event.getFirstPropertyValue('uid'));
     const same = byUid.get(uid) ?? [];
-    same.push(event);
+    same.push(lastingItsDay(event));
     byUid.set(uid, same);
   }
   const sequence = (event: ICAL.Component) => Number(event.getFirstPropertyValue('sequence') ?? 0);

@@ -25,6 +25,8 @@ export interface CalendarLines {
   readonly problems: readonly string[];
 }
 
+export const DATE_PROPERTIES = ['DTSTART', 'DTEND', 'RECURRENCE-ID', 'EXDATE', 'RDATE'];
+
 const CONTENT = /^([A-Za-z0-9-]+)((?:;[A-Za-z0-9-]+=(?:"[^"]*"|[^";:,])*(?:,(?:"[^"]*"|[^";:,])*)*)*):(.*)$/s;
 
 /** Parses the lines of a calendar, their nesting and the position of each event. Values are not interpreted. */
@@ -57,11 +59,18 @@ export function calendarLines(text: string): CalendarLines {
   return { events, zones: new Set(saidBy('TZID')), zone: saidBy('X-WR-TIMEZONE')[0] ?? null, problems };
 }
 
-/** The calendar with one line for each property, and without stray spaces. */
+/** The calendar with one line for each property, without stray spaces, and with every date marked as one. */
 export function unfoldedText(text: string): string {
   return unfold(text)
-    .map(({ content }) => content)
+    .map(({ content }) => withValueType(content))
     .join('\r\n');
+}
+
+/** People and some exporters leave out `VALUE=DATE`, without which the parser expects a time. */
+function withValueType(content: string): string {
+  const [, name = '', params = '', value = ''] = CONTENT.exec(content) ?? [];
+  if (!DATE_PROPERTIES.includes(name.toUpperCase()) || !/^[\d,]+$/.test(value)) return content;
+  return `${name}${params.replace(/;VALUE=[^;]*/i, '')};VALUE=DATE:${value}`;
 }
 
 function unfold(text: string): { number: number; content: string }[] {

@@ -1,8 +1,9 @@
 import { isTimeZone } from '@hoodcloud/domain/time/time-zone';
 import ICAL from 'ical.js';
-import type { CalendarLines, ContentLine, EventLines } from './calendar-lines.ts';
+import { type CalendarLines, type ContentLine, DATE_PROPERTIES, type EventLines } from './calendar-lines.ts';
 
 const DATE_OR_TIME = /^(\d{4})(\d{2})(\d{2})(?:T([01]\d|2[0-3])([0-5]\d)([0-5]\d|60)Z?)?$/;
+const DURATION = /^\+?P(?=.*\d)(?:\d+W)?(?:\d+D)?T?(?:\d+[HMS])*$/;
 /** Hourly or faster rules would amount to an endless freeze made of many policies. */
 const FREQUENCIES = ['DAILY', 'WEEKLY', 'MONTHLY', 'YEARLY'];
 
@@ -33,12 +34,14 @@ function lineProblems(line: ContentLine, zones: ReadonlySet<string>, zone: strin
   const at = `line ${line.number}:`;
   if (line.name === 'RRULE') return ruleProblems(line, at);
   if (line.name === 'DURATION')
-    return /^\+?P(?=.)[\dWDTHMS]+$/.test(line.value) ? [] : [`${at} "${line.value}" is not a valid duration`];
-  if (!['DTSTART', 'DTEND', 'RECURRENCE-ID', 'EXDATE', 'RDATE'].includes(line.name)) return [];
+    return DURATION.test(line.value) ? [] : [`${at} "${line.value}" is not a valid duration`];
+  if (!DATE_PROPERTIES.includes(line.name)) return [];
   if (line.params.get('VALUE') === 'PERIOD')
     return [`${at} ${line.name} with VALUE=PERIOD is not supported; use a separate event`];
   const bad = line.value.split(',').filter((value) => !isRealDate(value));
   if (bad.length > 0) return bad.map((value) => `${at} ${line.name} "${value}" is not a valid date or time`);
+  if (line.value.includes('T') && /(?:^|,)\d{8}(?:,|$)/.test(line.value))
+    return [`${at} ${line.name} mixes dates and times`];
   const named = line.params.get('TZID');
   if (named !== undefined && !isTimeZone(named) && !zones.has(named)) {
     return [`${at} time zone "${named}" is not known, and the calendar has no VTIMEZONE for it`];

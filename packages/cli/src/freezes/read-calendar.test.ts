@@ -267,3 +267,20 @@ test('refuses rules that are within the limit one by one, but not together', () 
   ];
   expect(problems(calendar(...[1, 2, 3, 4].flatMap(daily)))).toEqual([expect.stringContaining('50000 times together')]);
 });
+
+test.each([
+  ['DTSTART;VALUE=DATE:20260301', 'DTEND;VALUE=DATE:20260301'],
+  ['DTSTART;VALUE=DATE:20260301', 'DURATION:P0D'],
+  ['DTSTART:20260301', 'DTEND:20260302'],
+])('reads %s with %s as that whole day', (...lines) => {
+  expect(read(event(...lines), { timeZone: 'UTC' })).toEqual(['03-01T00:00 03-02T00:00']);
+  const weekly = event(...lines, 'RRULE:FREQ=WEEKLY;COUNT=2', 'EXDATE:20260301');
+  expect(read(weekly, { timeZone: 'UTC' })).toEqual(['20260308 03-08T00:00 03-09T00:00']);
+});
+
+test.each([
+  ['DTEND:20260102T100000Z', 'line 6: the event ends before it starts'],
+  ['DURATION:PD', 'line 6: "PD" is not a valid duration'],
+])('names the line of %s', (end, problem) => {
+  expect(problems(event('DTSTART:20261224T100000Z', end))).toEqual([problem]);
+});

@@ -4,7 +4,7 @@ import ICAL from 'ical.js';
 import { CliError } from '../core/cli-error.ts';
 import type { Source } from '../imports/read-source.ts';
 import { calendarEvents, type WholeEvent } from './calendar-events.ts';
-import { calendarLines } from './calendar-lines.ts';
+import { type CalendarLines, calendarLines } from './calendar-lines.ts';
 import { eventProblems } from './event-problems.ts';
 import { listedTimes, type StepCount, startTimes } from './start-times.ts';
 
@@ -47,10 +47,27 @@ export function readCalendar({ name, text }: Source, query: CalendarQuery): Occu
     const total = { steps: 0 };
     // Every rule is expanded first, so that a calendar over the limit is refused before the costly work on time zones.
     const expanded = calendarEvents(text).map((event) => expand(event, query, zone ?? 'UTC', total));
+    for (const { event, exceptions } of expanded) {
+      for (const one of [event, ...exceptions]) requireEndAfterStart(one, lines, query, zone ?? 'UTC');
+    }
     return inOrder(expanded.flatMap((event) => occurrencesOf(event, query, zone ?? 'UTC')));
   } catch (error) {
     throw broken(name, [error instanceof Error ? error.message : String(error)], error);
   }
+}
+
+/** A freeze with a mistyped end must not vanish. An event that would not be imported anyway does no harm. */
+function requireEndAfterStart(event: ICAL.Event, { events }: CalendarLines, query: CalendarQuery, zone: string): void {
+  const { component, startDate, endDate, summary, uid } = event;
+  if (isCancelled(component) || !matches(component, String(summary ?? ''), query.matching)) return;
+  const from = momentIn(startDate, zone);
+  if (from <= momentIn(endDate, zone) || (from < query.after && !event.isRecurring())) return;
+  const end = endDate.toICALString().replace('Z', '');
+  const same = events.filter(({ lines }) => lines.some(({ name, value }) => name === 'UID' && value === uid));
+  const line = [...same, ...events]
+    .flatMap(({ lines }) => lines)
+    .find(({ name, value }) => name === 'DTEND' && value.startsWith(end));
+  throw new Error(`line ${line?.number ?? 1}: the event ends before it starts`);
 }
 
 function inOrder(found: readonly Occurrence[]): Occurrence[] {

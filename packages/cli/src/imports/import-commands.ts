@@ -36,7 +36,7 @@ that lacks a checksum, or the binary's path in an archive, is counted as waiting
   $ hoodctl import survey chain-registry`;
 
 const PLAN_AFTER = `
-FILE is the output of \`BINARY query upgrade plan -o json\`, a proposal, Cosmovisor's upgrade-info.json, or just the
+FILE is the output of \`BINARY query upgrade plan\` (YAML or JSON), a proposal, Cosmovisor's upgrade-info.json, or just the
 "info" text. If info is a URL, it is fetched only when it has a ?checksum=. A plan has a name but no version, so pass
 the version of its binaries with --target-version.
 

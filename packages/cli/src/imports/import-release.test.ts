@@ -146,6 +146,23 @@ describe('hoodctl import upgrade-plan', () => {
     expect(out).toContain('# fork: { plan: "v2", height: 77 }');
   });
 
+  it.for(['plan:', 'proposal:\n messages:\n - value:\n    plan:'])(
+    'reads the YAML of the SDK below %j',
+    async (head) => {
+      const fields = ['height: "77"', `info: '${JSON.stringify(info)}'`, 'name: 1.10'];
+      const { code, out } = await importIt([head, ...fields].join('\n      '));
+      expect({ code, out }).toEqual({ code: 0, out: manifest });
+      expect(out).toContain('# fork: { plan: "1.10", height: 77 }');
+    },
+  );
+
+  it.for([{ plan: { name: 'v2', height: '77' } }, 'height: "77"\nname: v2\n'])(
+    'says that %j announces no binaries',
+    async (plan) => {
+      expect(await importIt(plan)).toMatchObject({ code: 1, err: expect.stringContaining('(plan_info_empty)') });
+    },
+  );
+
   it('follows a URL only if the chain also voted on its checksum', async () => {
     const text = JSON.stringify(info);
     const site = { 'https://gov.test/v2.json': text };

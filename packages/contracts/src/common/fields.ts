@@ -77,4 +77,5 @@ export const idParamsSchema = z.object({ id: uuidSchema.describe('The UUID of th
 /** A time in a request or file: RFC 3339 with any offset. It is converted to UTC. */
 export const timeInputSchema = z.iso
   .datetime({ offset: true, abort: true, error: 'must be a time such as 2026-12-05T22:00:00+01:00' })
-  .overwrite((text) => (text.endsWith('Z') ? text : new Date(text).toISOString()));
+  .overwrite((text) => (text.endsWith('Z') ? text : new Date(text).toISOString()))
+  .refine((text) => /^\d/.test(text), 'must be within the years 0 to 9999 in UTC');

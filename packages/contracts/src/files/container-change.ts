@@ -1,11 +1,12 @@
 import { z } from 'zod';
+import { keepingSpelling } from '../yaml/typed-scalar.ts';
 
 const FLAG = /^--?[^\s=-][^\s=]*$/;
 const NOT_A_FLAG = 'must be a flag without its value, such as --cache';
 
 const argsFields = z.strictObject({
   set: z
-    .record(z.string(), z.union([z.string().max(4000), z.number(), z.boolean()]))
+    .record(z.string(), z.union([keepingSpelling(z.string().max(4000)), z.number(), z.boolean()]))
     .optional()
     .describe('Flags to add or change, such as `--cache: 4096`. `true` adds a flag that takes no value.'),
   remove: z

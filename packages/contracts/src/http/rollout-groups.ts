@@ -11,7 +11,7 @@ import {
   timestampSchema,
   uuidSchema,
 } from '../common/fields.ts';
-import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
+import { storedWeeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { batchOrderFields } from './batch-order.ts';
 import { fieldErrorSchema } from './problem.ts';
 import { optionInheritedFields } from './rollout-options.ts';
@@ -207,7 +207,7 @@ const groupComponentSchema = z.object({
     ),
   start_at: timestampSchema.nullable().describe('No node starts before this time; null if there is no such time.'),
   start_at_height: z.number().int().nullable().describe('No node starts before this height; null if there is none.'),
-  windows: z.array(weeklyWindowSchema).nullable().describe('Its own maintenance windows; null if it has none.'),
+  windows: z.array(storedWeeklyWindowSchema).nullable().describe('Its own maintenance windows; null if it has none.'),
 });
 
 export const rolloutGroupSchema = z

@@ -5,7 +5,7 @@ import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rol
 import { z } from 'zod';
 import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
-import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
+import { storedWeeklyWindowSchema } from '../policies/maintenance-window.ts';
 import { batchOrderSchema } from './batch-order.ts';
 import { failureClassesSchema } from './failure-classes.ts';
 import { forkProgressSchema } from './fork-progress.ts';
@@ -78,7 +78,7 @@ export const rolloutSchema = z
       .describe('No node starts before this block height; null if none was set.'),
     start_at: timestampSchema.nullable().describe('No node starts before this time; null if none was set.'),
     windows: z
-      .array(weeklyWindowSchema)
+      .array(storedWeeklyWindowSchema)
       .nullable()
       .describe('Maintenance windows for this rollout only; null if it has none.'),
     stage: z

@@ -17,8 +17,10 @@ export const timeZoneSchema = z
   // A custom format, because no pattern can express the set of valid names.
   .meta({ format: 'time-zone' });
 
+const ZONE_DESCRIPTION = 'IANA name of the time zone that `weekly` uses, such as `Europe/Berlin`.';
+
 const weeklyWindow = {
-  time_zone: timeZoneSchema.describe('IANA name of the time zone that `weekly` uses, such as `Europe/Berlin`.'),
+  time_zone: timeZoneSchema.describe(ZONE_DESCRIPTION),
   weekly: z
     .array(
       z.strictObject({
@@ -57,3 +59,8 @@ export const maintenanceWindowSchema = z
     description: 'The weekly periods in which the nodes of a scope may start upgrading.',
   });
 export type MaintenanceWindow = z.infer<typeof maintenanceWindowSchema>;
+
+/** Earlier releases accepted abbreviations such as PST, and what they stored must still be read. */
+const storedZone = { time_zone: z.string().max(64).meta({ format: 'time-zone' }).describe(ZONE_DESCRIPTION) };
+export const storedWeeklyWindowSchema = z.strictObject({ ...weeklyWindow, ...storedZone });
+export const storedMaintenanceWindowSchema = maintenanceWindowSchema.extend(storedZone);

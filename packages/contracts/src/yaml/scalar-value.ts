@@ -36,9 +36,10 @@ export function scalarValue({ value, source }: Scalar, expected: Expected, field
 function looseValue(value: unknown, source: string, expected: Expected): unknown {
   if ((typeof value !== 'number' && typeof value !== 'boolean') || String(value) === source) return value;
   const takes = (wanted: string): boolean => expected.some(({ type }) => type === wanted);
-  if (takes('unknown') && HEX_TEXT.test(source)) return source;
-  if (expected.some(keepsSpelling)) return new TypedScalar(value, source);
-  return typeof value === 'number' && takes('string') ? source : value;
+  if ((takes('unknown') || takes('string')) && HEX_TEXT.test(source)) return source;
+  if (!expected.some(keepsSpelling)) return value;
+  if (takes('unknown')) return new TypedScalar(value, source);
+  return typeof value === 'number' ? source : value;
 }
 
 function numberIn(text: string, field: string): number | null {

@@ -13,7 +13,7 @@ export class TypedScalar {
 
 const keepers = new WeakSet<object>();
 
-/** Makes the YAML reader give `TypedScalar`s to an `unknown` schema, at any depth. */
+/** The YAML reader gives such an `unknown` schema `TypedScalar`s at any depth, and such a string in a union their text. */
 export function keepingSpelling<Schema extends $ZodType>(schema: Schema): Schema {
   keepers.add(schema._zod.def);
   return schema;

@@ -4,6 +4,7 @@ import {
   type PolicyKind,
   type PolicySpec,
 } from '@hoodcloud/contracts/http/policy-kinds';
+import { storedMaintenanceWindowSchema } from '@hoodcloud/contracts/policies/maintenance-window';
 import type { Db } from '../db/database.ts';
 
 /** All policies of a kind, sorted by name. */
@@ -14,6 +15,6 @@ export async function loadPolicies<Kind extends PolicyKind>(db: Db, kind: Kind):
     .where('kind', '=', kind)
     .orderBy('name')
     .execute();
-  const schema = POLICY_SPECS[kind];
+  const schema = kind === 'maintenance_window' ? storedMaintenanceWindowSchema : POLICY_SPECS[kind];
   return rows.map(({ name, spec }) => ({ name, spec: schema.parse(spec) as PolicySpec<Kind> }));
 }

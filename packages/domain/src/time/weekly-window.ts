@@ -1,4 +1,5 @@
 import { Temporal } from 'temporal-polyfill';
+import { isZoneAbbreviation } from './time-zone.ts';
 
 /** Weekday names in ISO 8601 order. */
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
@@ -81,6 +82,7 @@ function openingsOn(date: Temporal.PlainDate, { time_zone, weekly }: WeeklyWindo
 
 /** The openings from two days before `now` to two weeks after it. */
 export function openingsAround(window: WeeklyWindow, now: number): Opening[] {
+  if (isZoneAbbreviation(window.time_zone)) return [];
   const today = Temporal.Instant.fromEpochMilliseconds(now).toZonedDateTimeISO(window.time_zone).toPlainDate();
   const days = Array.from({ length: DAYS_BACK + DAYS_AHEAD + 1 }, (_, day) => today.add({ days: day - DAYS_BACK }));
   const minLeft = (window.min_left_minutes ?? 0) * MINUTE_MS;

@@ -26,20 +26,21 @@ export type PlanInfo =
 /**
  * Finds the plan in any of these: a bare plan, Cosmovisor's `upgrade-info.json`, the output of `query upgrade plan`, a
  * proposal, or the text of `info` itself.
+ * @param document the text's value, if the caller can read more than JSON
  */
-export function findUpgradePlan(text: string, file: string): UpgradePlan {
+export function findUpgradePlan(text: string, file: string, document: unknown = parsed(text)): UpgradePlan {
   const alone = { name: null, height: null, info: text.trim(), place: { file, field: '' } };
-  const document = parsed(text);
   const whole = asRecord(document);
   if (whole === null) return typeof document === 'string' ? { ...alone, info: document.trim() } : alone;
   for (const [field, value] of candidates(whole)) {
     const plan = asRecord(value);
-    if (plan === null || !('info' in plan)) continue;
+    // The SDK omits an empty `info`.
+    if (plan === null || !('info' in plan || ('name' in plan && 'height' in plan && !('binaries' in plan)))) continue;
     const info = typeof plan.info === 'string' ? plan.info.trim() : JSON.stringify(plan.info ?? '');
     const at = field === '' ? 'info' : `${field}.info`;
     return { name: asText(plan.name), height: heightOf(plan.height), info, place: { file, field: at } };
   }
-  return alone;
+  return 'binaries' in whole ? { ...alone, info: JSON.stringify(whole) } : alone;
 }
 
 function candidates(whole: Readonly<Record<string, unknown>>): (readonly [field: string, value: unknown])[] {

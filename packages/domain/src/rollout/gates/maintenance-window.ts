@@ -1,6 +1,7 @@
 import { covers, type ScopedNode } from '../../policy/policy-scope.ts';
 import type { OverridableRule } from '../../policy/rule-override.ts';
 import { reason } from '../../reasons/reasons.ts';
+import { isZoneAbbreviation } from '../../time/time-zone.ts';
 import { type WeeklyWindow, windowState } from '../../time/weekly-window.ts';
 import { zoneTime } from '../../time/zone-time.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
@@ -8,6 +9,12 @@ import { oncePerDecision } from './once-per-decision.ts';
 import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
 
 function holdOutside(rule: OverridableRule, windows: readonly WeeklyWindow[], now: number): readonly Hold[] {
+  // Earlier releases stored such windows. Nobody knows which zone was meant, so they stay closed.
+  const unclear = windows.find(({ time_zone }) => isZoneAbbreviation(time_zone))?.time_zone;
+  if (unclear !== undefined) {
+    const opens = `never, because ${unclear} is not the IANA name of a time zone`;
+    return [{ reason: reason('outside_window', { window: rule.name, opens }), rule }];
+  }
   const { open, opensAt } = windowState(windows, now);
   const timeZone = windows[0]?.time_zone;
   if (open || timeZone === undefined) return [];
