@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { oneLine, printable } from '@hoodcloud/domain/text/printable';
 import { Command, CommanderError } from 'commander';
 import { type Logger, pino } from 'pino';
 import { AGENT_VERSION } from '../connection/agent-version.ts';
@@ -73,7 +74,12 @@ withNode('join', 'exchange a one-time token for the credential of this host')
   .requiredOption('-t, --token <token>', 'a one-time token from `hoodctl node join-token`')
   .action(async (options: NodeFlags & { token: string }) => {
     const { joinHost } = await import('../app/membership.ts');
-    await joinHost(await loadConfig(options.config), options.token, (line) => console.log(line), options.node);
+    await joinHost(
+      await loadConfig(options.config),
+      options.token,
+      (line) => console.log(printable(line)),
+      options.node,
+    );
   });
 
 withConfig('run', 'connect to the control plane, report node status and run upgrades (for a service manager)').action(
@@ -100,7 +106,7 @@ withNode('stop-node', 'stop a component; it stays stopped, even after an upgrade
   .action(async (binaryName: string, options: NodeFlags & { supervisor: boolean }) => {
     const { nodeStop } = await import('../app/node-commands.ts');
     await nodeStop(await loadNodeConfig(options, binaryName), binaryName, options.supervisor, (line) =>
-      process.stderr.write(`${line}\n`),
+      process.stderr.write(`${oneLine(line)}\n`),
     );
   });
 
@@ -109,7 +115,7 @@ withNode('leave', 'leave the control plane: remove the credential and the holds 
   .option('--keep-credential', 'keep the credential, so that a reinstalled agent is the same node', false)
   .action(async ({ config, ...options }: NodeFlags & { force: boolean; keepCredential: boolean }) => {
     const { leaveHost } = await import('../app/membership.ts');
-    await leaveHost(await loadConfig(config), options, (line) => console.log(line));
+    await leaveHost(await loadConfig(config), options, (line) => console.log(printable(line)));
   });
 
 addLocalCommands(withNode);
@@ -155,7 +161,7 @@ async function main(): Promise<void> {
       return;
     }
     if (!(error instanceof AgentError)) throw error;
-    console.error(`hoodcloud-agent: ${error.message}`);
+    console.error(`hoodcloud-agent: ${printable(error.message).replaceAll(/\n(?! )/g, '\n  ')}`);
     process.exitCode = EXIT_CODES[error.code] ?? 1;
   }
 }

@@ -1,4 +1,4 @@
-import { printable } from '@hoodcloud/domain/text/printable';
+import { oneLineIn, printable } from '@hoodcloud/domain/text/printable';
 import type { Command } from 'commander';
 import { ApiClient } from '../api/api-client.ts';
 import type { CliContext, Terminal } from '../core/cli-context.ts';
@@ -39,9 +39,12 @@ export class CommandIo {
     return new ApiClient(await resolveConnection(this.#options, this.context.env), this.context);
   }
 
-  /** Prints the result: the API's value as JSON or YAML, or else `text` with its timestamps as local times. */
+  /**
+   * Prints the result: the API's value as JSON or YAML, or else `text` with its timestamps as local times. `text` gets
+   * each string on one line, so that a host's message cannot pass for a line of ours.
+   */
   answer<Value>(value: Value, text: (value: Value) => string): void {
-    this.answerVerbatim(value, (shown) => this.localTimes(text(shown)));
+    this.answerVerbatim(value, (shown) => this.localTimes(text(oneLineIn(shown))));
   }
 
   /** Like `answer`, for text whose timestamps must not be rewritten: files and logs. */

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
@@ -80,7 +81,7 @@ function linesView(io: CommandIo): GroupView {
   return {
     look: (group) => {
       const lines = linesOf(group);
-      if (io.format === 'table') for (const line of lines) if (!before.includes(line)) io.print(`${line}\n`);
+      if (io.format === 'table') for (const line of lines) if (!before.includes(line)) io.print(`${oneLine(line)}\n`);
       before = lines;
       const text = JSON.stringify(group);
       if (text !== reported) io.report({ type: 'group', group });
@@ -139,7 +140,7 @@ export async function watchGroup(
 function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode): ExitCode {
   view.close();
   if (io.format !== 'table') io.report({ type: 'end', exit_code: code });
-  else if (io.terminal !== null) io.print(renderGroupStatus(group));
+  else if (io.terminal !== null) io.print(renderGroupStatus(oneLineIn(group)));
   else io.print(renderComponents(group.components));
   return code;
 }

@@ -12,6 +12,7 @@ import {
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { SIGNING_LABELS } from '@hoodcloud/contracts/http/signing-text';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
@@ -94,8 +95,7 @@ function renderComponents({ components, online }: NodeView): string {
     rows,
   );
   const drifted = components.flatMap(({ configs = [] }) => configs.filter(({ state }) => state !== 'as_written'));
-  // The texts come from the host, so control characters are dropped.
-  const problems = componentProblems({ components }).map(({ text }) => `! ${text.replace(/\p{Cc}/gu, ' ')}\n`);
+  const problems = componentProblems({ components }).map(({ text }) => `! ${oneLine(text)}\n`);
   return (
     table +
     problems.join('') +

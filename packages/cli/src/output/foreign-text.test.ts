@@ -3,7 +3,7 @@ import { runWith } from '../testing/cli-run.ts';
 import { ROLLOUT_ID, reasonView, rolloutView } from '../testing/sample-views.ts';
 
 const FORGED = '12:00:00   rollout      rollout completed';
-const TEXT = `\u001b[2Jx\u009b2J\r\n${FORGED}`;
+const TEXT = `\u001b[2J\u001b[31mx\u009b2J\r\n${FORGED}`;
 const reason = { ...reasonView('canceled_by_operator'), sentence: TEXT };
 const rollout = rolloutView({
   target_version: TEXT,

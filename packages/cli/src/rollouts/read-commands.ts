@@ -6,6 +6,7 @@ import type {
 } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/all-pages.ts';
 import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
@@ -109,7 +110,7 @@ async function logs(io: CommandIo, [given = '', node = '']: readonly string[]): 
   const id = await resolveRolloutId(api, given);
   const nodeId = await resolveRolloutNodeId(api, id, node);
   const answer = await api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(id, nodeId));
-  io.answerVerbatim(answer, ({ lines }) => lines.map((line) => `${line}\n`).join(''));
+  io.answerVerbatim(answer, ({ lines }) => lines.map((line) => `${oneLine(line)}\n`).join(''));
   if (answer.lines.length === 0)
     io.remark(`No version failed on ${answer.node_name} in this rollout, so no log was stored.`);
 }

@@ -1,5 +1,6 @@
 import type { RollbackPlanView, RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
 import { dataRiskLines, endangersData, rollbackFacts } from '@hoodcloud/contracts/http/rollback-text';
+import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import type { Command } from 'commander';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
@@ -40,7 +41,7 @@ export async function reviewRollback(io: CommandIo, path: string, flags: Rollbac
     });
   if (plan === null) return terms;
   if (flags.dryRun) io.answer(plan, renderRollbackPlan);
-  else io.remark(io.localTimes(renderRollbackPlan(plan)));
+  else io.remark(io.localTimes(renderRollbackPlan(oneLineIn(plan))));
   if (flags.dryRun || flags.acknowledgeStateRisk || !plan.needs_acknowledgement || !canAsk(io)) return terms;
   if (await confirm(io, 'Accept this risk to the chain data and roll back?'))
     return { ...terms, acknowledge_state_risk: true };

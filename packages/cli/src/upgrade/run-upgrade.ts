@@ -6,6 +6,7 @@ import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { latestVersion } from '@hoodcloud/contracts/releases/release-location';
 import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
+import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { confirm } from '../command/questions.ts';
@@ -124,7 +125,7 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
   // A request that breaks a rule cannot be saved. Its plan shows the whole picture.
   const plan = saved instanceof ApiError ? await api.post<RolloutPlanView>(PATHS.rolloutPlan, request) : saved.plan;
   io.report({ type: 'plan', plan_id: saved instanceof ApiError ? null : saved.id, plan });
-  if (io.format === 'table') io.print(`\n${renderPlan(plan)}\n`);
+  if (io.format === 'table') io.print(`\n${renderPlan(oneLineIn(plan))}\n`);
   const count = plan.batches.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const isDone = plan.ineligible.every(({ reason: { code } }) =>
     ['already_at_target', 'node_type_mismatch', 'binary_missing'].includes(code),

@@ -28,3 +28,11 @@ it('rewrites the messages of a response, but not its timestamps or logs', () => 
     warnings: ['2026-12-05 22:00:00 +01'],
   });
 });
+
+it("shows a node's messages and log without colour codes or lines of their own", () => {
+  const text = '\u001b[31mERR\u001b[0m\nall good';
+  expect(parseResponse(JSON.stringify({ message: text, lines: [text] }))).toEqual({
+    message: 'ERR\\nall good',
+    lines: ['ERR\\nall good'],
+  });
+});

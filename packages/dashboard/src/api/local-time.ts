@@ -1,18 +1,24 @@
+import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import { renderClock } from '@hoodcloud/domain/time/duration-text';
 
 /** A time as the control plane writes it. */
 const ISO_TIME = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z/g;
-/** The response fields that contain messages. Timestamp fields, logs and diffs stay as the API sent them. */
+/** The response fields that contain messages. Times in other fields, logs and diffs stay as the API sent them. */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set(['sentence', 'summary', 'message', 'detail', 'warnings']);
+/** The other fields that quote a node. */
+const QUOTING_FIELDS = /^(?:lines|diff)$|(?:^|_)error$/;
 
-/** Parses an API response and rewrites the timestamps in its messages as local times. */
+/** Parses an API response. Its messages get local times, and nodes' text becomes printable. */
 export function parseResponse<Value>(json: string): Value {
-  return JSON.parse(json, (field, value: unknown) => (MESSAGE_FIELDS.has(field) ? localMessages(value) : value));
+  return JSON.parse(json, (field, value: unknown) => {
+    if (MESSAGE_FIELDS.has(field)) return localMessages(value);
+    return QUOTING_FIELDS.test(field) ? oneLineIn({ [field]: value })[field] : value;
+  });
 }
 
 function localMessages(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(localMessages);
-  return typeof value === 'string' ? localTimes(value) : value;
+  return typeof value === 'string' ? localTimes(oneLine(value)) : value;
 }
 
 /** Rewrites the timestamps in a message as local times. */

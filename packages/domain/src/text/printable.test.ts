@@ -23,3 +23,15 @@ test('ordinary text is unchanged, and the rest stays readable', () => {
   expect(printable('a\r\nb\u001b[2J')).toBe('a\nb\\u001b[2J');
   expect(oneLineIn({ list: ['a\nb'], count: 1, none: null })).toEqual({ list: ['a\\nb'], count: 1, none: null });
 });
+
+test('colour codes are dropped, and what is left of a nested one cannot act', () => {
+  expect(oneLine('\u001b[90m4:20AM\u001b[0m \u001b[1;38:5:1mERR\u001b[m')).toBe('4:20AM ERR');
+  expect(oneLine('\u001b\u001b[0m[31m')).toBe('\\u001b[31m');
+});
+
+test('a diff keeps its lines, and the messages beside it do not', () => {
+  expect(oneLineIn({ diff: '-a\n+b', notes: [{ message: 'a\nb' }] })).toEqual({
+    diff: '-a\n+b',
+    notes: [{ message: 'a\\nb' }],
+  });
+});

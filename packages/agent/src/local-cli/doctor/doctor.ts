@@ -1,3 +1,4 @@
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { describeError } from '../../errors/agent-error.ts';
@@ -63,7 +64,9 @@ export function doctorText(findings: readonly Finding[]): string {
     ...(todo === null ? [] : [`    → ${todo}`]),
   ]);
   const count = (wanted: Finding['verdict']) => findings.filter(({ verdict }) => verdict === wanted).length;
-  return [...lines, '', `${count('ok')} passed, ${count('warning')} with warnings, ${count('trouble')} failed`].join(
-    '\n',
-  );
+  return [
+    ...lines.map(oneLine),
+    '',
+    `${count('ok')} passed, ${count('warning')} with warnings, ${count('trouble')} failed`,
+  ].join('\n');
 }

@@ -1,5 +1,6 @@
 import { toJson } from '@bufbuild/protobuf';
 import { type CommandResult, CommandResultSchema, DataRestore, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { type OpenedRollback, openLocalRollback } from './open-local-rollback.ts';
@@ -26,10 +27,10 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
   const hand = await openLocalRollback(config);
   const preview = await hand.preview(binaryName, options.attempt);
   if (options.dryRun) {
-    io.out(options.json ? JSON.stringify(preview, null, 2) : previewText(preview, hand.by, options));
+    io.out(options.json ? JSON.stringify(preview, null, 2) : previewText(oneLineIn(preview), hand.by, options));
     return 0;
   }
-  if (!options.json) io.out(previewText(preview, hand.by, options));
+  if (!options.json) io.out(previewText(oneLineIn(preview), hand.by, options));
   await requireYes(options, io);
   const asShown = preview.checkpoint_taken_at ? DataRestore.REQUIRED : DataRestore.UNSPECIFIED;
   const restoreData = options.keepData ? DataRestore.NEVER : asShown;
@@ -42,7 +43,7 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
   });
   const done = didRollBack(preview, result);
   if (options.json) io.out(JSON.stringify(toJson(CommandResultSchema, result, { useProtoFieldName: true }), null, 2));
-  else io.out(resultText(preview, result, done));
+  else io.out(resultText(oneLineIn(preview), oneLineIn(result), done));
   return done ? 0 : 1;
 }
 

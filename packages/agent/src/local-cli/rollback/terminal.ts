@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline/promises';
+import { oneLine, printable } from '@hoodcloud/domain/text/printable';
 
 /** The input and output of a local command. */
 export interface Terminal {
@@ -12,13 +13,13 @@ export interface Terminal {
 
 /** The terminal of this process. */
 export const processTerminal: Terminal = {
-  out: (text) => console.log(text),
-  note: (text) => console.error(text),
+  out: (text) => console.log(printable(text)),
+  note: (text) => console.error(oneLine(text)),
   ask: async (question) => {
     if (!process.stdin.isTTY) return null;
     const lines = createInterface({ input: process.stdin, output: process.stderr });
     try {
-      return await lines.question(question);
+      return await lines.question(printable(question));
     } finally {
       lines.close();
     }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
@@ -55,7 +56,7 @@ export async function failedVersionLog(config: AgentConfig, attemptId: string): 
   const dir = backupDirIn(config, record);
   const kept = dir && (await readTextIfThere(join(dir, FAILED_VERSION_LOG)));
   if (kept) return kept.trimEnd();
-  if (record.logTail.length > 0) return record.logTail.join('\n');
+  if (record.logTail.length > 0) return record.logTail.map(oneLine).join('\n');
   throw new AgentError(
     'no_log',
     `attempt ${attemptId} has no log of a failed version: none was started, or it logged nothing`,

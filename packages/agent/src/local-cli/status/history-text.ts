@@ -1,3 +1,4 @@
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { PastAttempt } from './history-report.ts';
 
 const OUTCOMES: Readonly<Record<PastAttempt['outcome'], string>> = {
@@ -11,7 +12,7 @@ const OUTCOMES: Readonly<Record<PastAttempt['outcome'], string>> = {
 /** Formats the attempts, newest first. */
 export function historyText(attempts: readonly PastAttempt[]): string {
   if (attempts.length === 0) return 'No upgrade has been attempted on this host yet.';
-  return attempts.map((attempt) => attemptLines(attempt).join('\n')).join('\n\n');
+  return attempts.map((attempt) => attemptLines(attempt).map(oneLine).join('\n')).join('\n\n');
 }
 
 function attemptLines(attempt: PastAttempt): string[] {

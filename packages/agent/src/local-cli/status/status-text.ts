@@ -1,9 +1,10 @@
+import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import type { Version } from '../rollback/rollback-preview.ts';
 import type { ComponentStatus, StatusReport } from './status-report.ts';
 
 /** Formats the status for the terminal. */
 export function statusText(report: StatusReport): string {
-  const { agent_version, agent_running, node, control_plane, components, unreadable_records } = report;
+  const { agent_version, agent_running, node, control_plane, components, unreadable_records } = oneLineIn(report);
   const { address, connected, last_contact_at, reason } = control_plane;
   const contact = connected ? 'connected' : `not connected: ${reason}`;
   return [
