@@ -163,6 +163,10 @@ describe('hoodctl import upgrade-plan', () => {
     },
   );
 
+  it('names the line of a mistake in JSON', async () => {
+    expect((await importIt('{\n"name": "v2",\n}')).err).toMatch(/is not valid JSON: .* in line 3/);
+  });
+
   it('follows a URL only if the chain also voted on its checksum', async () => {
     const text = JSON.stringify(info);
     const site = { 'https://gov.test/v2.json': text };

@@ -33,6 +33,7 @@ export const importUpgradePlan: Import<{ plan: string }> = async (io, _args, opt
 
 /** The SDK's CLI prints YAML unless it is asked for JSON. Undefined for any other text. */
 function parsePlan({ name, text }: Source): unknown {
+  if (/^\s*(?:\{|\/\/|```json)/.test(text)) return parseJson({ name, text });
   if (!/^(?:plan|proposal|messages|content|height|info|binaries):/m.test(text)) return undefined;
   try {
     return parseYamlFile(name, text, upgradePlanFileSchema);

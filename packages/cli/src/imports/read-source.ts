@@ -47,8 +47,11 @@ export function parseJson({ name, text }: Source): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new CliError(`${name} is not valid JSON: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    });
+    const line = (_: string, offset: string): string => `in line ${text.slice(0, Number(offset)).split('\n').length}`;
+    const why = (error instanceof Error ? error.message : String(error)).replace(
+      /(?:in JSON )?at position (\d+).*/,
+      line,
+    );
+    throw new CliError(`${name} is not valid JSON: ${why}`, { cause: error });
   }
 }

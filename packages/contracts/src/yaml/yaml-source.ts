@@ -1,4 +1,4 @@
-import { Composer, type CST, type Document, isMap, isNode, isScalar, Lexer, LineCounter, Parser } from 'yaml';
+import { Composer, CST, type Document, isMap, isNode, isScalar, Lexer, LineCounter, Parser } from 'yaml';
 import type { $ZodType } from 'zod/v4/core';
 import { decodeText, withoutLoneCr } from '../common/decode-text.ts';
 import { documentValue } from './document-value.ts';
@@ -64,14 +64,21 @@ export function* limitedTokens(text: string, most: number, onNewLine?: (offset: 
     if (++count > most) throw new YamlProblem(0, `the file has more than ${most} tokens`);
   }
   const parser = new Parser(onNewLine);
+  let previous = '';
   for (const lexeme of new Lexer().lex(text)) {
-    yield* parser.next(lexeme);
+    yield* parser.next(previous === CST.SCALAR ? lexeme : singleQuoted(lexeme));
+    previous = lexeme;
     // The parser's stack also holds the document and the current scalar.
     if (parser.stack.length > YAML_LIMITS.depth + 2) {
       throw new YamlProblem(parser.offset, `is nested more than ${YAML_LIMITS.depth} levels deep`);
     }
   }
   yield* parser.end();
+}
+
+/** The library builds a double-quoted string by the character, at 32 bytes each. Without escapes, both mean the same. */
+function singleQuoted(lexeme: string): string {
+  return /^"[^"'\\\r\n]*"$/.test(lexeme) ? `'${lexeme.slice(1, -1)}'` : lexeme;
 }
 
 function isEmpty({ errors, contents }: Document.Parsed): boolean {

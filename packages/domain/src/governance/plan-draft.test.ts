@@ -41,7 +41,8 @@ it("uses the profile's member for an archive only", () => {
 
 it.each([
   ['', 'plan_info_empty'],
-  ['See the forum.', 'file_malformed'],
+  ['See the forum.', 'binaries_missing'],
+  ['{"binaries":', 'file_malformed'],
   ['{"binaries":{}}', 'binaries_missing'],
   ['https://x.example/info.json', 'plan_info_not_read'],
 ])('has no draft for the info %j, and says why', (info, code) => {

@@ -210,8 +210,8 @@ function withValue(
 }
 
 function withEntry(map: ConfigValue & object, name: string, value: ConfigValue | undefined): ConfigValue {
-  const others = Object.entries(map).filter(([other]) => other !== name);
-  return Object.fromEntries(value === undefined ? others : [...others, [name, value]]);
+  if (value !== undefined) return { ...map, [name]: value } as ConfigValue;
+  return Object.fromEntries(Object.entries(map).filter(([other]) => other !== name));
 }
 
 /** A TOML table that only a dotted key defined disappears with that key. */

@@ -58,6 +58,14 @@ export const iniSyntax: ConfigSyntax = {
     };
   },
 
+  requireEditable(text, [name]) {
+    const other = settingsOf(text).find(
+      (one) =>
+        one.separator === '' && one.name.startsWith(`${name}`) && /^[:\s]/.test(one.name.slice(`${name}`.length)),
+    );
+    if (other) throw new ConfigSyntaxError(`line ${lineNumber(text, other.range[0])} sets it without "="`);
+  },
+
   read(text) {
     const byName = new Map<string, string[]>();
     for (const { name, source } of settingsOf(text)) {

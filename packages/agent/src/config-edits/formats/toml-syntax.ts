@@ -1,3 +1,4 @@
+import { NO_BREAK_SPACE } from '@hoodcloud/contracts/yaml/paste-problems';
 import { isKeyWithin, type KeyPath } from '@hoodcloud/domain/config/config-key';
 import { type AST, ParseError, parseTOML } from 'toml-eslint-parser';
 import { addItem, type Bracketed, removeItem } from './bracketed-items.ts';
@@ -67,7 +68,8 @@ const nodesOf = sharedParse((text): readonly Located[] => {
     if (!(error instanceof ParseError)) throw error;
     // A value that is missing from the last line is reported at the end of the file.
     const line = Math.min(error.lineNumber, lineNumber(text, text.trimEnd().length));
-    throw new ConfigSyntaxError(`line ${line} is not valid TOML (${error.message})`, { cause: error });
+    const why = text[error.index] === '\u00a0' ? NO_BREAK_SPACE : error.message;
+    throw new ConfigSyntaxError(`line ${line} is not valid TOML (${why})`, { cause: error });
   }
 });
 

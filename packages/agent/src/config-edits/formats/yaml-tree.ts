@@ -1,3 +1,4 @@
+import { pasteProblem } from '@hoodcloud/contracts/yaml/paste-problems';
 import { YAML_LIMITS, YamlProblem } from '@hoodcloud/contracts/yaml/yaml-problem';
 import { limitedTokens } from '@hoodcloud/contracts/yaml/yaml-source';
 import { type Alias, Composer, isAlias, isScalar, isSeq, type ParsedNode, type YAMLMap } from 'yaml';
@@ -24,6 +25,8 @@ export const yamlTree = sharedParse((text): YamlTree => {
     const composer = new Composer({ uniqueKeys: false, logLevel: 'error', keepSourceTokens: true });
     const [document, second] = composer.compose(limitedTokens(text, MAX_YAML_TOKENS), true, text.length);
     const error = document?.errors[0];
+    const pasted = error && pasteProblem(text, error.pos[0]);
+    if (pasted) throw invalid(pasted.offset, pasted.message);
     if (error !== undefined) throw invalid(error.pos[0], error.code.toLowerCase().replaceAll('_', ' '));
     if (second !== undefined) throw new ConfigSyntaxError('it has more than one YAML document');
     const root = document?.contents ?? null;

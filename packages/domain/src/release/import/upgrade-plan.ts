@@ -79,6 +79,10 @@ export function readPlanInfo(info: string, place: AnnouncedLocation): PlanInfo {
   if (info === '' || info === '""') return { kind: 'unusable', defect: importDefect('plan_info_empty', place) };
   if (/^[a-z][a-z0-9+.-]*:\/\/\S+$/i.test(info)) return { kind: 'elsewhere', ...splitAddress(info) };
   const binaries = asRecord(asRecord(parsed(info))?.binaries);
+  // Many proposals describe the upgrade in words here, which is no sign of damage.
+  if (binaries === null && place.field.endsWith('info') && /^\p{L}/u.test(info)) {
+    return { kind: 'unusable', defect: importDefect('binaries_missing', place) };
+  }
   if (binaries === null) {
     const what = `Neither JSON with "binaries" nor a URL: "${info.slice(0, 60)}"`;
     return { kind: 'unusable', defect: importDefect('file_malformed', place, { what }) };

@@ -95,6 +95,15 @@ it.each<[string, Files, Files, Scene?]>([
     { 'compose.yaml': `${service(PINNED)}  standby:\n    extends: node\n    image: "org/noded:%TAG"\n` },
   ],
   [
+    'a variable of an override file that is newer than the container',
+    {
+      'compose.yaml': service('image: org/noded:%TAG'),
+      'compose.override.yml': 'services: { b: { image: "b:%TAG" } }',
+      '.env': 'TAG=v1\n',
+    },
+    { 'compose.yaml': service(PINNED) },
+  ],
+  [
     'a variable of the shell',
     { 'compose.yaml': service('image: org/noded:%{TAG}') },
     { 'compose.yaml': service(PINNED) },

@@ -37,7 +37,7 @@ interface Parts {
   /** Later ones override earlier ones. */
   readonly files: readonly Draft[];
   readonly envFiles: readonly Draft[];
-  /** Files that are only read, for their `extends`. */
+  /** Files that are only read, for what their services take from this one or its variables. */
   readonly referenced: readonly ComposeFile[];
   /** In override mode, the only file that is written. */
   readonly override: Draft | null;
@@ -73,11 +73,15 @@ export class ComposeProject {
     const envFiles = (await Promise.all(paths(label('project.environment_file') || '.env').map(envDraftOf))).flat();
     const override = mode === 'override' ? await overrideOf(files, envFiles) : null;
     const all = [...new Set(override ? [...files, override] : files)];
+    const unlisted = await unlistedOverrides(all);
     return new ComposeProject({
       service,
       directory,
       files: all,
-      referenced: await referencedFiles(all, { directory, variables: variablesOf(envFiles) }),
+      referenced: [
+        ...unlisted,
+        ...(await referencedFiles([...all, ...unlisted], { directory, variables: variablesOf(envFiles) })),
+      ],
       envFiles,
       override,
     });
@@ -118,7 +122,8 @@ export class ComposeProject {
 
   /** Whether a variable has one use in the whole project, so that a new value changes nothing else. */
   isUsedOnce(name: string): boolean {
-    const { files, envFiles } = this.#parts;
+    const { envFiles, referenced } = this.#parts;
+    const files = [...this.#parts.files, ...referenced];
     if (files.some(hasReferences)) return false;
     const sections = files.flatMap(({ document: { data } }) => Object.entries(isMap(data) ? data : {}));
     // Extension fields count where an alias uses them.
@@ -237,6 +242,13 @@ async function envDraftOf(path: string): Promise<Draft[]> {
   }
 }
 
+/** An override file that is newer than the container is missing from its labels, but the next `up` reads it. */
+async function unlistedOverrides([main, ...others]: readonly Draft[]): Promise<Draft[]> {
+  if (main === undefined || others.length > 0 || !MAIN_FILE.test(basename(main.path))) return [];
+  const found = await Promise.all(OVERRIDE_FILES.map((name) => draftOf(join(dirname(main.path), name), 'yaml')));
+  return found.filter(({ before }) => before !== null);
+}
+
 /** The last of several files, or else the one that Compose reads beside a main file without being told to. */
 async function overrideOf(files: readonly Draft[], envFiles: readonly Draft[]): Promise<Draft> {
   const [main, last] = [files[0]?.path ?? '', files.slice(1).at(-1)];
@@ -250,6 +262,5 @@ async function overrideOf(files: readonly Draft[], envFiles: readonly Draft[]): 
       `Compose reads no override file beside ${main}: start the project with a second file, or set "compose: edit" in agent.yaml`,
     );
   }
-  const found = await Promise.all(OVERRIDE_FILES.map((name) => draftOf(join(dirname(main), name), 'yaml')));
-  return found.find(({ before }) => before !== null) ?? draftOf(main.replace(/\.(ya?ml)$/, '.override.$1'), 'yaml');
+  return (await unlistedOverrides(files))[0] ?? draftOf(main.replace(/\.(ya?ml)$/, '.override.$1'), 'yaml');
 }
