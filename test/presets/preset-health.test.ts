@@ -173,3 +173,10 @@ it('a preset claims exactly the real clients that the long test runs', () => {
   const claimed = PRESET_NAMES.flatMap((name) => PRESETS[name].tested_with.map((client) => `${name}: ${client}`));
   expect(claimed.sort()).toEqual(REAL_CLIENTS.map(({ preset, client }) => `${preset}: ${client}`).sort());
 });
+
+it('an execution client without the net API is judged without its peers, but not after any other error', async () => {
+  expect(await read('erigon', { ...execution(WELL), net_peerCount: rpcError(-32601) })).toMatchObject(OK);
+  expect((await read('erigon', { ...execution(WELL), net_peerCount: rpcError(-32000) })).application_health).not.toBe(
+    'ok',
+  );
+});

@@ -31,7 +31,11 @@ export async function readHost(
     live.services.map((one) => (one.needsReload && names.includes(one.name) ? asOnDisk(one) : one)),
   );
   const query = extent === 'thorough' ? live.query : async (): Promise<null> => null;
-  return { facts: { ...live, services, query, outputOf: async () => null }, missing, isClosed };
+  return {
+    facts: { ...live, services, query, outputOf: async () => null, goModuleVersion: async () => null },
+    missing,
+    isClosed,
+  };
 }
 
 /** Asks by name, because systemd does not list every stopped unit, and a stopped engine lists nothing. */

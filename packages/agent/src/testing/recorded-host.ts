@@ -21,6 +21,8 @@ export interface Recording {
   readonly files?: Readonly<Record<string, string>>;
   /** By `URL REQUEST`. */
   readonly responses?: Readonly<Record<string, unknown>>;
+  /** The module's version, by the binary's path. */
+  readonly goModules?: Readonly<Record<string, string>>;
   /** By command line. */
   readonly outputs?: Readonly<Record<string, string>>;
 }
@@ -56,6 +58,7 @@ export function recordedHost(recording: Recording): HostFacts & { readonly used:
     namesIn: async (path) => below(path).map((one) => one.slice(real(path).length + 1).split('/')[0] ?? ''),
     read,
     readJsonString: async (path, key) => topLevelString([(await read(path)) ?? Buffer.of()], key),
+    goModuleVersion: async (path) => recording.goModules?.[path] ?? null,
     query: async ({ url }, request) => {
       used.push(`query ${url} ${request}`);
       return responses[`${url} ${request}`] ?? null;

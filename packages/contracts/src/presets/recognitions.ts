@@ -13,6 +13,3 @@ export const NOT_NODES: readonly RegExp[] = [
   /^(nginx|caddy|traefik|apache2|httpd|sshd|postgres|mysqld|mariadbd|redis-server|influxd|etcd|consul|vault|nomad)$/,
   /^(docker|docker-compose|dockerd|containerd|podman|conmon|registry|docker-registry|kubelet|k3s|tailscaled|temporal|nats-server|tor)$/,
 ];
-
-/** Options by which most clients take their data directory. They are a hint for a client that has no preset. */
-export const DATA_DIR_OPTIONS: readonly string[] = ['home', 'datadir', 'data-dir', 'data-path', 'base-path', 'ledger'];

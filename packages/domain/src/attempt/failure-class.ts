@@ -58,6 +58,7 @@ const AGENT_ERROR_CLASSES = {
   plans_pending: 'node',
   probe_unmatched: 'node',
   host_changed: 'node',
+  client_mismatch: 'node',
   release_exists: 'node',
   release_has_more: 'node',
   release_in_use: 'node',

@@ -27,6 +27,7 @@ const SETUP_ERRORS: ReadonlySet<string> = new Set<AgentErrorCode>([
   'permission_denied',
   'probe_unmatched',
   'host_changed',
+  'client_mismatch',
   'registry_credentials',
   'registry_refused',
   'release_exists',

@@ -16,6 +16,8 @@ export interface HostFacts {
   read(path: string, account: Account): Promise<Buffer | null>;
   /** A string at the top level of a JSON file of any size. */
   readJsonString(path: string, key: string, account: Account): Promise<string | null>;
+  /** The release of its main module that Go has recorded in a binary; null for a build that has none. */
+  goModuleVersion(path: string, module: string, account: Account): Promise<string | null>;
   /** The response to a GET path or a JSON-RPC method; null if there is none. A body that is not JSON is text. */
   query(endpoint: EndpointConfig, request: string, timeoutMs?: number): Promise<unknown>;
   /** Runs a binary in an empty home directory; null if it fails. */

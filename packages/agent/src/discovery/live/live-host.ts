@@ -1,17 +1,15 @@
 import { chown, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { hostname, networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { runCommand } from '../../host/run-command.ts';
-import { requestJson } from '../../probes/json-request.ts';
 import { packageOf } from '../../runtime/artifacts/package-owner.ts';
 import type { Account, Command, HostFacts, Service } from '../facts/host-facts.ts';
+import { query } from './query-node.ts';
 import { readContainers } from './read-containers.ts';
-import { fileFacts, readAs, readJsonString } from './read-files.ts';
+import { fileFacts, goModuleVersion, readAs, readJsonString } from './read-files.ts';
 import { type HostProcess, readProcesses } from './read-processes.ts';
 import { readUnits } from './read-units.ts';
 
-const QUERY_TIMEOUT_MS = 10_000;
 const VERSION_TIMEOUT_MS = 20_000;
 
 /**
@@ -38,6 +36,7 @@ export async function readLiveHost(only?: readonly string[]): Promise<HostFacts>
     namesIn: (directory) => readdir(directory).catch(() => []),
     read: once(readAs),
     readJsonString: once(readJsonString),
+    goModuleVersion: once(goModuleVersion),
     query: once(query),
     outputOf: once(outputOf),
   };
@@ -60,15 +59,6 @@ function looseProcess(process: HostProcess): Service {
     network: process.network === null ? null : { id: process.network, addresses: [], aliases: [], published: [] },
     container: null,
   };
-}
-
-async function query(endpoint: EndpointConfig, request: string, timeoutMs = QUERY_TIMEOUT_MS): Promise<unknown> {
-  const signal = AbortSignal.timeout(timeoutMs);
-  const answer = request.startsWith('/')
-    ? requestJson(endpoint, request, signal)
-    : requestJson(endpoint, '', signal, { jsonrpc: '2.0', id: 1, method: request, params: [] });
-  // A node that is starting or busy does not answer, and its files are used instead.
-  return (await answer.catch(() => null))?.body ?? null;
 }
 
 /** The empty home directory keeps the binary away from the node's data and keys. */

@@ -1,6 +1,10 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { listeningSockets } from './listening-sockets.ts';
+import { goModuleVersion } from './read-files.ts';
 import { topLevelString } from './top-level-string.ts';
 
 it('a top-level string is found wherever it stands, however the file is cut into chunks', async () => {
@@ -44,4 +48,16 @@ it('listening sockets are read from the kernel table, and connections are not', 
     4: { address: '::1', port: 81 },
     5: { address: '192.0.2.10', port: 82 },
   });
+});
+
+it.each([
+  ['v0.38.21', 'v0.38.21'],
+  ['(devel)', null],
+  ['v0.38.22-0.20260105120000-1a2b3c4d5e6f', null],
+])('the module version %s in a Go binary is %s, also across two chunks', async (recorded, version) => {
+  const directory = await mkdtemp(join(tmpdir(), 'hoodcloud-module-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const path = join(directory, 'node');
+  await writeFile(path, `${'\0'.repeat(65_520)}\nmod\texample.org/node\t${recorded}\th1:x\n`);
+  expect(await goModuleVersion(path, 'example.org/node', { uid: 0, gid: 0, home: '/' })).toBe(version);
 });

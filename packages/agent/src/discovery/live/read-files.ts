@@ -24,6 +24,20 @@ export function readJsonString(path: string, key: string, account: Account): Pro
   return withFile(path, account, (file) => topLevelString(file.createReadStream({ autoClose: false }), key));
 }
 
+export function goModuleVersion(path: string, module: string, account: Account): Promise<string | null> {
+  return withFile(path, account, async (file) => {
+    let rest = '';
+    for await (const chunk of file.createReadStream({ autoClose: false, encoding: 'latin1' })) {
+      const text = rest + chunk;
+      const [, name = '', version = ''] = /\nmod\t(\S{1,200})\t(\S{1,100})\t/.exec(text) ?? [];
+      // Neither "(devel)" nor a pseudo-version is a release.
+      if (name.replace(/\/v\d+$/, '') === module) return /^v[\d.]+(-[a-z]+\.?\d*)?$/.test(version) ? version : null;
+      rest = text.slice(-400);
+    }
+    return null;
+  });
+}
+
 /** A service chooses the paths, so it must not get root to read a private file of another user, or wait on a pipe. */
 async function withFile<Result>(
   path: string,

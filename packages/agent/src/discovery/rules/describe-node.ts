@@ -98,6 +98,7 @@ function entryOf(name: string, part: Part, followers: readonly Part[]): Componen
     binary_name: name,
     ...(installation && { install_path: installation.installPath }),
     ...(installation?.releasesDir ? { releases_dir: installation.releasesDir } : {}),
+    ...(part.releaseFiles?.length ? { release_files: part.releaseFiles } : {}),
     data_dir: dataDir ?? '',
     ...(roots.length > 0 && { config_roots: roots }),
     ...(metrics && { metrics_url: metrics.url }),

@@ -176,7 +176,7 @@ it('refuses a client whose script downloads the newest release at every start', 
 
 it.each([
   ['an option of a fork', '--op-network base-mainnet', 'client'],
-  ['a chain that it does not know', '--networkid 56', 'chain'],
+  ['a chain that it does not know', '--networkid 56', 'client'],
   ['no chain at all', '', 'chain'],
 ])('asks about a geth with %s', async (_, flags, field) => {
   const services = [unit('geth', `${BIN}/geth --datadir /srv/geth ${flags}`, listening(30_303))];

@@ -5,7 +5,7 @@ import { type Invocation, invocationOf } from '../commands/invocation.ts';
 import type { HostFacts, Service } from '../facts/host-facts.ts';
 import { type EngineUnit, engineUnitOf, RECREATES, runsContainer } from './engine-units.ts';
 import type { Interview } from './interview.ts';
-import { knownPart } from './known-part.ts';
+import { forkSignOf, knownPart } from './known-part.ts';
 import type { Part } from './part.ts';
 import { clientsOfImage, type Match, matchAs, matchesAmong, runningPrograms, runsNode } from './recognize.ts';
 import { isEvidentlyNode, type Suspect, suspectIn, unknownPart } from './unknown-part.ts';
@@ -78,7 +78,8 @@ async function identify(
 ): Promise<Match | Suspect | null> {
   const [match] = matches;
   const isAnswered = interview.given(service, 'client') !== undefined;
-  if (match?.doubt === null && !isAnswered) return match;
+  const sign = match?.doubt === null && service.runtime !== null ? await forkSignOf(match) : null;
+  if (match?.doubt === null && sign === null && !isAnswered) return match;
   if (service.runtime === null) return match?.settings.client.programs.length ? match : null;
   const suspect = await suspectIn(host, service, configured);
   const invocation = match?.settings.invocation ?? suspect?.invocation;
@@ -95,13 +96,18 @@ async function identify(
       return null;
     }
   }
-  const doubt = match?.doubt ?? `runs ${invocation.process?.exe ?? invocation.program}, which no preset describes.`;
+  const ofFork =
+    sign &&
+    `${sign.text}, so it may run a fork of ${match?.settings.client.preset}, which that preset's releases would replace.`;
+  const doubt =
+    ofFork ?? match?.doubt ?? `runs ${invocation.process?.exe ?? invocation.program}, which no preset describes.`;
   const answer = interview.settle(service, 'client', null, {
     text: `${service.name} ${doubt} Which client is it ("no": not a node; "other": a node without a preset)?`,
     choices: CLIENT_CHOICES,
-    suggestion: match?.settings.client.preset,
+    suggestion: sign ? 'other' : match?.settings.client.preset,
   });
   if (answer === null) return null;
+  if (answer === 'other' && match && sign) return { ...match, isFork: true };
   if (answer !== 'other')
     return matchAs(
       host,

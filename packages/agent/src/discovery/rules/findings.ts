@@ -42,6 +42,7 @@ export interface ComponentEntry {
   readonly binary_name: string;
   readonly install_path?: string;
   readonly releases_dir?: string;
+  readonly release_files?: readonly string[];
   readonly data_dir: string;
   readonly config_roots?: readonly string[];
   readonly metrics_url?: string;

@@ -1,7 +1,8 @@
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Setting } from '@hoodcloud/contracts/presets/clients/recognition';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { isWithin } from '../../host/resolve-links.ts';
+import { findProgram } from '../commands/follow-command.ts';
 import { type Invocation, plainName } from '../commands/invocation.ts';
 import type { ServiceRuntime } from '../facts/host-facts.ts';
 import { fileOf, readablePath, storedPath } from '../facts/service-paths.ts';
@@ -9,12 +10,15 @@ import { addressOf } from './addresses.ts';
 import { chainOf } from './chain.ts';
 import { type ClientSettings, isOn } from './client-settings.ts';
 import { type Endpoints, endpointsOf } from './endpoints.ts';
+import { type ForkSign, forkSign, needsBinaryBanner } from './fork-signs.ts';
 import { installationOf } from './install-path.ts';
-import type { Interview } from './interview.ts';
+import { Interview } from './interview.ts';
 import { componentName, type Part } from './part.ts';
 import type { Match } from './recognize.ts';
 import { validatorClientOf } from './validator-client.ts';
-import { versionOf } from './version.ts';
+import { versionOf, versionOutput } from './version.ts';
+
+const METHOD_NOT_FOUND = -32601;
 
 /** Describes a service that runs a client with a preset. */
 export async function knownPart(
@@ -33,6 +37,7 @@ export async function knownPart(
     ? null
     : await installationOf({ host, service, invocation, configured }, interview, preset?.releases);
   const endpoints = await endpointsOf(settings, interview);
+  await noteMissingMethods(settings, endpoints, interview);
   const chainName = (await endpoints.ask(client.chain.name.query)) ?? settings.value(client.chain.name);
   const upstream = client.upstream && settings.value(client.upstream);
   const addresses = upstream ? upstream.split(',').flatMap((text) => addressOf(text) ?? []) : [];
@@ -43,7 +48,7 @@ export async function knownPart(
     service,
     runtime,
     name: preset?.binary ?? componentName(plainName(installation?.installPath ?? invocation.program)),
-    preset: client.preset,
+    ...(match.isFork ? { preset: null, health: { like: client.preset } } : { preset: client.preset }),
     role: client.role,
     version: await versionOf(settings, endpoints, installation),
     isRunning: invocation.process !== null,
@@ -53,9 +58,49 @@ export async function knownPart(
     installation,
     dataDir,
     configRoots: configRootsOf(settings),
+    releaseFiles: installation ? releaseFilesOf(settings, installation.installPath) : [],
     endpoints: endpoints.configs,
     upstream: addresses.length === 0 ? null : addresses,
   };
+}
+
+/** Asks the node who it is, without raising any question. */
+export async function forkSignOf({ settings }: Match): Promise<ForkSign | null> {
+  const { host, service, client, invocation } = settings;
+  const { ask } = await endpointsOf(settings, new Interview({}, []));
+  const reported = await ask(client.version.query);
+  const path =
+    needsBinaryBanner(client, reported) && (invocation.process?.exe ?? (await findProgram(host, service, invocation)));
+  const banner = path ? await versionOutput(settings, path) : reported;
+  const chain = (await ask(client.chain.name.query)) ?? settings.value(client.chain.name);
+  return forkSign(client, { ...invocation, banner, chain, image: service.container?.image });
+}
+
+/** An endpoint may be on while a part of its API is off, as Erigon's `net` is by default. */
+async function noteMissingMethods(
+  { client, service }: ClientSettings,
+  { ask }: Endpoints,
+  interview: Interview,
+): Promise<void> {
+  const probes = presetNamed(client.preset)?.health.probes ?? [];
+  const codes = await Promise.all(
+    probes.map(({ rpc }) => rpc && ask({ endpoint: 'rpc', request: rpc, value: 'error.code' })),
+  );
+  for (const { rpc, accept_errors } of probes.filter((_, index) => Number(codes[index]) === METHOD_NOT_FOUND)) {
+    const result = accept_errors?.includes(METHOD_NOT_FOUND)
+      ? 'the health check does without it'
+      : 'its health will be unknown';
+    interview.note(service, `does not serve ${rpc}, so ${result}. Enable that method in the node's RPC settings.`);
+  }
+}
+
+/** The release's further files, if the node is told to look for them elsewhere than beside its binary. */
+function releaseFilesOf(settings: ClientSettings, installPath: string): string[] {
+  const { files_option, preset } = settings.client;
+  const written = files_option && settings.value({ options: [files_option] });
+  const directory = written && settings.absolute(written);
+  if (!directory || directory === dirname(installPath)) return [];
+  return (presetNamed(preset)?.releases.files ?? []).map(({ path }) => join(directory, path));
 }
 
 async function dataDirOf({ settings, dataDir }: Match, interview: Interview): Promise<string | null> {

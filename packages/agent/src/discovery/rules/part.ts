@@ -25,6 +25,7 @@ export interface Part {
   readonly installation: Installation | null;
   /** On the host. Null while a question is open. */
   readonly dataDir: string | null;
+  readonly releaseFiles?: readonly string[];
   readonly configRoots: readonly string[];
   readonly endpoints: Endpoints['configs'];
   /** Set if it runs Ethereum validators. */

@@ -14,6 +14,8 @@ export interface Match {
   readonly dataDir: DataDir | null;
   /** Why it may be something else; it continues a sentence about the service. */
   readonly doubt: string | null;
+  /** It is a fork of the client: it is set up and probed like the original, but gets none of its releases. */
+  readonly isFork?: true;
 }
 
 const ONLY_PRINTS = /^(--?(version|help)|-h|-V)$/;
@@ -92,12 +94,7 @@ async function recognize(host: HostFacts, service: Service, invocation: Invocati
 }
 
 function doubtAbout({ client, invocation }: ClientSettings, dataDir: DataDir | null): string | null {
-  const { program, args, kind, process } = invocation;
-  const forkOption = args.find((word) => client.fork_options?.some((prefix) => word.startsWith(`--${prefix}`)));
-  if (forkOption !== undefined) {
-    const option = forkOption.split('=')[0];
-    return `has the option ${option}, so it may run a fork of ${client.preset}, for which that preset's releases are wrong.`;
-  }
+  const { program, kind, process } = invocation;
   if (kind === 'script' && client.start_script === undefined)
     return `runs ${program}, which is a script and not a binary.`;
   if (client.programs.length === 0 && process !== null && dataDir?.isOpen !== true) {

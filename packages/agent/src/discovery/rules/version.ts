@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { withoutTag } from '../../runtime/docker/api/image-reference.ts';
+import { readablePath } from '../facts/service-paths.ts';
 import type { ClientSettings } from './client-settings.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { Installation } from './install-path.ts';
@@ -29,18 +30,30 @@ export async function versionOf(
   installation: Installation | null,
 ): Promise<string | null> {
   const { host, service, client, invocation, account } = settings;
-  const { process, kind, env, changesUser } = invocation;
+  const { process, kind } = invocation;
+  const { go_module } = client.version;
+  const path = process?.exe ?? installation?.realPath;
+  const readable = go_module && path !== undefined && !process?.isReplaced ? readablePath(service, path) : null;
+  const built = go_module && readable && (await host.goModuleVersion(readable, go_module, account));
+  if (built) return built;
   const reported = versionIn(await endpoints.ask(client.version.query));
   if (reported !== null) return reported;
   if (service.container !== null) return versionOfImage(service.container.image);
   if (kind === 'java') return versionIn(basename(invocation.program));
-  // A script may ignore its arguments and start a second instance, so only the client's own binary is run.
-  const path = process?.exe ?? installation?.realPath;
+  return versionIn(await versionOutput(settings, path));
+}
+
+/** A script may ignore its arguments and start a second instance, so only the client's own binary is run. */
+export async function versionOutput(
+  { host, service, client, invocation, account }: ClientSettings,
+  path: string | undefined,
+): Promise<string | null> {
+  const { process, kind, env, changesUser } = invocation;
   const isSafe = kind === 'binary' && service.root === '/' && !changesUser && !process?.isReplaced;
   if (!isSafe || path === undefined || client.version.args === undefined) return null;
   if ((await host.file(path))?.kind !== 'elf') return null;
   const libraries = env.LD_LIBRARY_PATH === undefined ? {} : { LD_LIBRARY_PATH: env.LD_LIBRARY_PATH };
-  return versionIn(await host.outputOf({ argv: [path, ...client.version.args], env: libraries }, account));
+  return host.outputOf({ argv: [path, ...client.version.args], env: libraries }, account);
 }
 
 export function versionOfImage(image: string): string | null {

@@ -66,6 +66,13 @@ export async function requireStarts(dryStart: DryStart): Promise<void> {
   if (error !== null) throw error;
 }
 
+/** What a binary prints in a trial run; null if it fails. */
+export async function trialOutput(dryStart: DryStart): Promise<string | null> {
+  const isolation = await findIsolation(dryStart.signal);
+  const { code, output } = await (isolation === null ? answerOnTheHost(dryStart) : isolatedAnswer(isolation, dryStart));
+  return code === 0 ? output : null;
+}
+
 /** What a plan should say about the trial run on this host. */
 export async function trialNotes(signal: AbortSignal): Promise<string[]> {
   if ((await findIsolation(signal)) !== null) return [];

@@ -83,6 +83,10 @@ export interface RuntimeAdapter {
     artifact: WantedArtifact,
     options: Pick<AcquireOptions, 'signal' | 'backupDirs'>,
   ): Promise<readonly string[]>;
+  /** What the installed binary prints in a trial run with these arguments; null for a script, and if it fails. */
+  installedOutput?(args: readonly string[], signal: AbortSignal): Promise<string | null>;
+  /** The installed files that a release's listed files replace, with symlinks resolved. */
+  listedPaths?(artifact: WantedArtifact): string[];
   /** Adds what a release of several files will replace to the backup. Only the download shows which files those are. */
   backUpReplaced?(handle: ArtifactHandle, backupDir: string, signal: AbortSignal): Promise<void>;
   /** Repeats `backUpReplaced` if a file that it copied has been edited since. */

@@ -2,10 +2,11 @@ import { join } from 'node:path';
 import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
 import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { fingerprintOf, pathsBelow } from '../../host/file-fingerprint.ts';
+import { programType } from '../../host/file-type.ts';
 import { partBeside } from '../../host/part-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { isWithin, resolveLinks } from '../../host/resolve-links.ts';
-import { trialNotes } from '../artifacts/dry-start.ts';
+import { DEFAULT_DRY_START, trialNotes, trialOutput } from '../artifacts/dry-start.ts';
 import { packageOf } from '../artifacts/package-owner.ts';
 import { backupRoot } from '../backup/backup-root.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
@@ -26,9 +27,11 @@ import { readReleaseBackup, releaseBackupsOf, saveOriginals } from '../kinds/rel
 import type { ReleaseKind, ReleaseSettings } from '../kinds/release-kind.ts';
 import { SingleFile } from '../kinds/single-file.ts';
 import { FileTree } from '../kinds/tree/file-tree.ts';
+import { listedPath } from '../kinds/tree/stage-files.ts';
 import { tryRelease } from '../kinds/trial-run.ts';
 import { Cosmovisor } from '../release/cosmovisor.ts';
 import { undoRelease } from '../release/release-switch.ts';
+import { identityOfProcess, ownerOf } from '../service/service-identity.ts';
 import { claimedRelease, releaseChecksum } from '../tree/inventory.ts';
 import { isSwitchStarted, readStaged, removeStaging, stagingDirectories } from '../tree/staged-release.ts';
 import { acquireRelease } from './acquire-release.ts';
@@ -90,6 +93,18 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   ): Promise<string[]> {
     const notes = await checkRelease(artifact, this.#settings, this.#single, options);
     return [...notes, ...(await trialNotes(options.signal))];
+  }
+
+  async installedOutput(args: readonly string[], signal: AbortSignal): Promise<string | null> {
+    const path = resolveLinks(this.#settings.installPath);
+    if ((await attributesOf(path)) === null || (await programType(path)) !== 'elf') return null;
+    const pid = await this.serviceProcess();
+    const identity = (pid === null ? null : await identityOfProcess(pid)) ?? (await ownerOf(path));
+    return trialOutput({ path, wanted: { ...DEFAULT_DRY_START, args }, identity, signal });
+  }
+
+  listedPaths({ files = [] }: WantedArtifact): string[] {
+    return files.map((file) => listedPath(file, files, this.#settings));
   }
 
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {

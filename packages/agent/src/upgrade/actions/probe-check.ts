@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentError } from '../../errors/agent-error.ts';
 import { metricNameOf, probeOf, selectSamples } from '../../probes/component-probes.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { checkClient } from './client-check.ts';
 
 /** After a reboot the command may arrive a moment before the node answers. */
 const PATIENCE_MS = 6_000;
@@ -9,15 +10,19 @@ const RETRY_MS = 500;
 
 export type ProbeCheck = Pick<ActionParams, 'probes' | 'healthProbes' | 'before' | 'atFork'>;
 
-/** Makes the probe check part of the first action, so that a refusal comes before any download or backup. */
+/** Makes the client and probe checks part of the first action, so that a refusal comes before any download or backup. */
 export function withProbeCheck(action: UpgradeAction): UpgradeAction {
   return {
     ...action,
     check: async (params) => {
       const found = await action.check?.(params);
-      return { ...found, notes: [...(found?.notes ?? []), ...(await checkProbes(params))] };
+      return {
+        ...found,
+        notes: [...(found?.notes ?? []), ...(await checkClient(params)), ...(await checkProbes(params))],
+      };
     },
     execute: async (params) => {
+      await checkClient(params);
       // After a power loss the node is starting again, and the agent has forgotten what it reported before.
       if (!params.inDoubt) await requirePatiently(params);
       await action.execute(params);

@@ -151,6 +151,7 @@ export async function paramsOfAttempt(
     probes: component.probes,
     hostDifferences: component.hostDifferences,
     takesCheckpoint: request.checkpoint !== null && request.checkpoint.mode !== 'off',
+    preset: request.preset,
     healthProbes: request.healthProbes ?? undefined,
     artifact: artifactFor(request.artifact, record.cosmovisor),
     configFiles: request.configFiles.map(({ restoreAttemptId, ...file }) => ({

@@ -61,6 +61,8 @@ export interface ActionParams {
   readonly takesCheckpoint?: boolean;
   /** What the health check will need; absent for a rollback. */
   readonly healthProbes?: HealthProbes | undefined;
+  /** The name of the preset that the component follows; empty or absent if it has none, and for a rollback. */
+  readonly preset?: string | undefined;
   /** The swap at a fork, as opposed to its staging or plan. */
   readonly atFork?: boolean;
   /** `{data_dir}/.upgrade-backup/{attempt_id}` */

@@ -67,6 +67,7 @@ export interface UpgradeRequest {
   readonly checkpoint: RequestedCheckpoint | null;
   /** How the health check will read the component; null for a rollback. */
   readonly healthProbes: HealthProbes | null;
+  readonly preset?: string;
 }
 
 /** The specification's action timeouts. A start succeeds after ten seconds of uptime. */
@@ -137,6 +138,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     hooks: readHooks(payload.hooks),
     planName: payload.fork?.planName || payload.activation?.planName || null,
     isFork: payload.fork !== undefined || payload.activation !== undefined,
+    preset: payload.preset,
     healthProbes: payload.healthProbes ?? null,
   };
 }

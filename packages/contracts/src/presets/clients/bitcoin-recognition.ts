@@ -18,6 +18,8 @@ export function coreRecognition(
     role: 'node',
     programs: [`${coin}d`],
     images: [`${coin}/${coin}`, `${coin}-core`, `${coin}d`],
+    // A fork replaces the name in `/Satoshi:29.1.0/`, or adds its own after it.
+    fork_banner: `^/(?!(Satoshi|${coin}Core):[^/]*/$)|^${coin} (?!Core)|knots`,
     options_file: { file: 'config', section: '{section}' },
     files: { config: { path: { options: ['conf'], defaults: [`${coin}.conf`] }, format: 'ini', in_data_dir: true } },
     data_dir: { options: ['datadir'], defaults: [`~/.${coin}`] },

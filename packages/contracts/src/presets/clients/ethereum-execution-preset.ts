@@ -10,11 +10,12 @@ export function executionClient(how_to_enable: string): Omit<Preset, 'title' | '
       probes: [
         { rpc: 'eth_blockNumber', values: { execution_block: 'result' } },
         { rpc: 'eth_syncing', values: { execution_syncing: { path: 'result', type: 'flag' } } },
-        { rpc: 'net_peerCount', values: { execution_peers: 'result' } },
+        // The `net` API may be off, as Erigon's is by default. Then only the height shows a node without peers.
+        { rpc: 'net_peerCount', accept_errors: [-32601], values: { execution_peers: { path: 'result', default: -1 } } },
         { rpc: 'eth_chainId', values: { execution_chain_id: 'result' } },
       ],
       // 1337 is the chain of `--dev`, which has no peers.
-      healthy_expression: 'metrics.execution_peers >= 1 || metrics.execution_chain_id == 1337',
+      healthy_expression: 'metrics.execution_peers != 0 || metrics.execution_chain_id == 1337',
       // `eth_syncing` is also false before a new node has begun to sync.
       synced_expression: 'metrics.execution_syncing == 0 && metrics.execution_block > 0',
       height_metric: 'execution_block',

@@ -33,3 +33,6 @@ export function beaconChain(name: Setting): ChainRecognition {
 export function validatorChain(name: Setting): ChainRecognition {
   return { name, ids: IDS };
 }
+
+/** BSC and its testnet, opBNB, OP Mainnet, Base and their testnets, Mantle, Scroll, Blast and PulseChain. */
+export const FORK_CHAINS: readonly string[] = '56 97 204 10 11155420 8453 84532 5000 534352 81457 369'.split(' ');

@@ -89,6 +89,12 @@ export interface Recognition {
   readonly required_options?: readonly string[];
   /** Prefixes of options that only forks of the client have. The preset's releases would be wrong for those. */
   readonly fork_options?: readonly string[];
+  /** A regular expression, without regard to case, for a line of a fork's version text or for the name of its image. */
+  readonly fork_banner?: string;
+  /** Chains that only forks can follow. If set, any other chain that `chain.ids` lacks may be a fork's too. */
+  readonly fork_chains?: readonly string[];
+  /** The option that names another directory for the `files` of the preset's releases. */
+  readonly files_option?: string;
   /** Wrapper scripts that download a release at every start. */
   readonly self_updating?: readonly string[];
   /** The option `a.b-c` can also be set as the variable PREFIX + `A_B_C`. */
@@ -110,6 +116,8 @@ export interface Recognition {
   /** An `upstream` without a scheme speaks gRPC, and that beacon node usually serves the Beacon API on this port. */
   readonly upstream_api_port?: number;
   readonly version: {
+    /** The version that Go records for this module wins, because the constant in the source lags behind the tags. */
+    readonly go_module?: string;
     readonly query?: Query;
     /** Arguments that make the binary print its version and exit. */
     readonly args?: readonly string[];

@@ -1,6 +1,7 @@
 import { create, type Message, type MessageInitShape } from '@bufbuild/protobuf';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
 import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
+import { PRESET_NAMES, presetNamed } from '@hoodcloud/contracts/presets/presets';
 import {
   type Activation,
   BudgetsSchema,
@@ -286,7 +287,7 @@ export function capabilitiesFor(
 
 type NewVersionFields = Pick<
   MessageInitShape<typeof UpgradePayloadSchema>,
-  'hooks' | 'configEdits' | 'haltConfig' | 'containerArgs' | 'healthProbes' | 'freeBytes' | 'presetFreeBytes'
+  'hooks' | 'configEdits' | 'haltConfig' | 'containerArgs' | 'healthProbes' | 'freeBytes' | 'presetFreeBytes' | 'preset'
 >;
 
 /** A rollback gets none of these, because they were not written for the version that it installs. */
@@ -308,6 +309,7 @@ function forNewVersion(
   });
   return {
     hooks: wireHooks(storedHooks(rollout)),
+    preset: PRESET_NAMES.find((name) => presetNamed(name) === preset) ?? '',
     freeBytes: bytes(free_space_gb),
     presetFreeBytes: usesPreset ? bytes(preset?.migration_free_space_gb) : 0n,
     configEdits: config_edits.map(wireEdit),

@@ -107,6 +107,7 @@ async function loadFailedVersions(db: Db, query: FactsQuery): Promise<Map<string
     .where('n.error_code', 'is distinct from', 'still_on_duty')
     .where('n.error_code', 'is distinct from', 'probe_unmatched')
     .where('n.error_code', 'is distinct from', 'host_changed')
+    .where('n.error_code', 'is distinct from', 'client_mismatch')
     .where('n.error_code', 'is distinct from', 'agent_outdated')
     .where('n.error_code', 'is distinct from', 'observe_only')
     // A fork's release fails when it is installed early, and a node that is left out of its fork halts.

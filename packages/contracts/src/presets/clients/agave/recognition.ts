@@ -7,6 +7,7 @@ export const recognitions: readonly Recognition[] = [
     programs: ['agave-validator', 'solana-validator'],
     images: ['anzaxyz/agave'],
     other_commands: ['exit', 'init', 'monitor', 'set-identity', 'set-log-filter', 'wait-for-restart-window'],
+    fork_banner: String.raw`client:(?!(Agave|SolanaLabs)\b)\w+\)|jito`,
     fork_options: ['block-engine-url', 'tip-payment-program-pubkey'],
     data_dir: { options: ['ledger', 'l'], defaults: ['ledger'] },
     chain: {

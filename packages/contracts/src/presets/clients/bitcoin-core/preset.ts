@@ -52,6 +52,7 @@ export const bitcoinCore: Preset = {
     signature: { format: 'openpgp', file: 'SHA256SUMS.asc', covers: 'checksums' },
   },
   hazards: [
+    'An agent of 0.2.0 cannot tell a fork such as Bitcoin Knots from the original, and would replace it.',
     'The stop may take minutes, and the first start after a very old version may migrate the data directory.',
     'The health check waits for a new block, which can take many minutes.',
   ],

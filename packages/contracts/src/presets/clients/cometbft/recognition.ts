@@ -11,6 +11,10 @@ export const recognitions: readonly Recognition[] = [
     env_prefix: 'CMT_',
     data_dir: { options: ['home'], env: ['CMTHOME'], defaults: ['~/.cometbft'] },
     required_files: ['config/config.toml'],
-    version: { query: { endpoint: 'rpc', request: '/status', value: 'result.node_info.version' }, args: ['version'] },
+    version: {
+      go_module: 'github.com/cometbft/cometbft',
+      query: { endpoint: 'rpc', request: '/status', value: 'result.node_info.version' },
+      args: ['version'],
+    },
   },
 ];

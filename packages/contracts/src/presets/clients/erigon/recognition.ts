@@ -1,5 +1,5 @@
 import { HTTP, query } from '../ethereum-execution-recognition.ts';
-import { executionChain } from '../ethereum-networks.ts';
+import { executionChain, FORK_CHAINS } from '../ethereum-networks.ts';
 import type { Recognition } from '../recognition.ts';
 
 export const recognitions: readonly Recognition[] = [
@@ -9,6 +9,8 @@ export const recognitions: readonly Recognition[] = [
     programs: ['erigon'],
     images: ['erigontech/erigon', 'thorax/erigon'],
     other_commands: ['import', 'init', 'seg', 'snapshots', 'support'],
+    fork_banner: '(op|bsc)-erigon',
+    fork_chains: FORK_CHAINS,
     fork_options: ['rollup.'],
     options_file: { file: 'config' },
     files: { config: { path: { options: ['config'] } } },

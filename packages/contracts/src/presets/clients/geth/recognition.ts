@@ -1,5 +1,5 @@
 import { HTTP, query } from '../ethereum-execution-recognition.ts';
-import { executionChain, NETWORK_SWITCHES } from '../ethereum-networks.ts';
+import { executionChain, FORK_CHAINS, NETWORK_SWITCHES } from '../ethereum-networks.ts';
 import type { Recognition } from '../recognition.ts';
 
 export const recognitions: readonly Recognition[] = [
@@ -12,6 +12,9 @@ export const recognitions: readonly Recognition[] = [
       ...['account', 'attach', 'db', 'dump', 'dumpconfig', 'dumpgenesis', 'export', 'export-history', 'import'],
       ...['import-history', 'init', 'js', 'prune-history', 'removedb', 'snapshot', 'wallet'],
     ],
+    // op-geth's v1.101411.0 is based on v1.14.11.
+    fork_banner: String.raw`\bv?1\.\d{6}\.|\b(op-geth|core-?geth|bnb-chain/bsc)(:|@|$)`,
+    fork_chains: FORK_CHAINS,
     fork_options: ['rollup.', 'op-network', 'tries-verify-mode', 'chapel', 'bor.'],
     env_prefix: 'GETH_',
     files: { config: { path: { options: ['config'] }, format: 'toml' } },

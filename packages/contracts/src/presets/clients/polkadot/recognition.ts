@@ -7,6 +7,7 @@ export const recognitions: readonly Recognition[] = [
     programs: ['polkadot'],
     images: ['parity/polkadot'],
     other_commands: ['benchmark', 'build-spec', 'export-blocks', 'import-blocks', 'key', 'purge-chain', 'revert'],
+    files_option: 'workers-path',
     data_dir: { options: ['base-path', 'd'], defaults: ['~/.local/share/polkadot'] },
     chain: {
       name: { options: ['chain'], switches: { dev: 'dev' }, defaults: ['polkadot'] },

@@ -1,5 +1,5 @@
 import { HTTP, query } from '../ethereum-execution-recognition.ts';
-import { executionChain } from '../ethereum-networks.ts';
+import { executionChain, FORK_CHAINS } from '../ethereum-networks.ts';
 import type { Recognition } from '../recognition.ts';
 
 export const recognitions: readonly Recognition[] = [
@@ -9,6 +9,8 @@ export const recognitions: readonly Recognition[] = [
     programs: ['reth'],
     images: ['paradigmxyz/reth'],
     commands: ['node'],
+    fork_options: ['rollup.'],
+    fork_chains: FORK_CHAINS,
     data_dir: { options: ['datadir'], defaults: ['~/.local/share/reth/{network}'] },
     chain: executionChain({ options: ['chain'], switches: { dev: 'dev' }, defaults: ['mainnet'] }),
     endpoints: { rpc: { ...HTTP, enabled: { switches: { http: 'true' } } } },
