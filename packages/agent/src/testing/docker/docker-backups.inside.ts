@@ -84,7 +84,7 @@ describe('the backup of a container', () => {
   it('is prepared for each of two containers that share a data directory', async () => {
     await sh(`docker pull ${v1.url}; docker pull ${v2.url}`);
     const engine = new DockerApi(SOCKET);
-    const [first, second] = [(await engine.image(v1.url)).Id, (await engine.image(v2.url)).Id];
+    const [first = '', second = ''] = [(await engine.image(v1.url))?.Id, (await engine.image(v2.url))?.Id];
     const exports = async () => (await readdir(join(node.folder, 'data'))).filter((name) => name.endsWith('.tar'));
     await stageImage(engine, backupDir(''), first, soon(), 'beacon');
     await stageImage(engine, backupDir(''), second, soon(), 'beacon-validator');

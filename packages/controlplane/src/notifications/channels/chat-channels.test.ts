@@ -134,8 +134,8 @@ describe('a refusal that is about the channel', () => {
 
   it('follows a Telegram group that became a supergroup', async () => {
     const moved = refusal('group chat was upgraded to a supergroup chat', { migrate_to_chat_id: -1009 });
-    receiver.answer = ({ body }) => (JSON.parse(body).chat_id === -1009 ? { status: 200 } : moved);
-    expect((await (await telegram())(saying('x'))).post.chat_id).toBe(-1009);
+    receiver.answer = ({ body }) => (JSON.parse(body).chat_id === '-1009' ? { status: 200 } : moved);
+    expect((await (await telegram())(saying('x'))).post.chat_id).toBe('-1009');
   });
 
   it("is avoided for Telegram's General topic, which must not be named", async () => {

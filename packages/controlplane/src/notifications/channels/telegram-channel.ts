@@ -39,7 +39,7 @@ export function telegramChannel(
       await send().catch((error: Error) => {
         const moved = /"migrate_to_chat_id":\s*(-?\d+)\D/.exec(error.message)?.[1];
         if (moved === undefined) throw error;
-        chatId = Number(moved);
+        chatId = moved;
         log?.warn({ channel: config.name, chat_id: chatId }, 'the Telegram group has a new id; set it as chat_id');
         return send();
       });
