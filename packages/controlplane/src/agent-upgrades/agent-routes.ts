@@ -4,10 +4,9 @@ import { isAgentUpgradeOpen } from '@hoodcloud/domain/node/agent-upgrade';
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
-import { mutate, mutationSchema } from '../http/mutation.ts';
+import { mutation, mutationSchema } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { type AgentHost, loadAgentHosts } from './agent-hosts.ts';
 import { beginAgentUpgrades, loadAgentUpgrades, lockAgentUpgrades, skipWaiting } from './agent-upgrade-store.ts';
 
@@ -16,68 +15,40 @@ const common = { tags: ['nodes'], response: { 200: agentListSchema } };
 /** Routes that list the agents and upgrade them. */
 export function agentRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
-    routes.get(
-      '/agents',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listAgents',
-          summary: 'List the agents',
-          description: 'Returns the agent of each host, with its version and its part in the latest upgrade.',
-          ...common,
-        },
-      },
-      () => listAgents(db),
-    );
-    routes.post(
-      '/agents/upgrade',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'upgradeAgents',
-          summary: 'Upgrade the outdated agents',
-          description:
-            'Installs the agent that comes with the server, on a canary first, and stops at the first failure. ' +
-            'Fails with 409 `agent_upgrade_running` until the previous upgrade has ended.',
-          ...common,
-          ...mutationSchema,
-          body: upgradeAgentsSchema,
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: (tx) => upgradeAgents(tx, request.body.hosts ?? [], actorOf(request)),
-        }),
-    );
-    routes.post(
-      '/agents/upgrade/cancel',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'cancelAgentUpgrade',
-          summary: 'Cancel the upgrade of the agents',
-          description: 'Skips the hosts that still wait. Hosts that have started finish.',
-          ...common,
-          ...mutationSchema,
-          body: controlRequestSchema,
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const message = `The upgrade was canceled. ${request.body.reason ?? ''}`.trim();
-            await skipWaiting(tx, await lockAgentUpgrades(tx), message, actorOf(request));
-            return listAgents(tx);
-          },
-        }),
-    );
+    route(api, 'GET', '/agents', {
+      scope: 'read',
+      operationId: 'listAgents',
+      summary: 'List the agents',
+      description: 'Returns the agent of each host, with its version and its part in the latest upgrade.',
+      ...common,
+      handler: () => listAgents(db),
+    });
+    route(api, 'POST', '/agents/upgrade', {
+      scope: 'admin',
+      operationId: 'upgradeAgents',
+      summary: 'Upgrade the outdated agents',
+      description:
+        'Installs the agent that comes with the server, on a canary first, and stops at the first failure. ' +
+        'Fails with 409 `agent_upgrade_running` until the previous upgrade has ended.',
+      ...common,
+      ...mutationSchema,
+      body: upgradeAgentsSchema,
+      handler: mutation(db, 200, (tx, request) => upgradeAgents(tx, request.body.hosts ?? [], actorOf(request))),
+    });
+    route(api, 'POST', '/agents/upgrade/cancel', {
+      scope: 'admin',
+      operationId: 'cancelAgentUpgrade',
+      summary: 'Cancel the upgrade of the agents',
+      description: 'Skips the hosts that still wait. Hosts that have started finish.',
+      ...common,
+      ...mutationSchema,
+      body: controlRequestSchema,
+      handler: mutation(db, 200, async (tx, request) => {
+        const message = `The upgrade was canceled. ${request.body.reason ?? ''}`.trim();
+        await skipWaiting(tx, await lockAgentUpgrades(tx), message, actorOf(request));
+        return listAgents(tx);
+      }),
+    });
   };
 }
 

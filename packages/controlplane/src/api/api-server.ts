@@ -6,7 +6,7 @@ import type { Authenticator } from '../auth/dual-auth-middleware.ts';
 import { dualAuthMiddleware } from '../auth/dual-auth-middleware.ts';
 import type { Feature, Logger } from '../feature/feature.ts';
 import { ProblemError } from '../http/problem-error.ts';
-import { demandScopes } from '../http/route-scope.ts';
+import { demandScopes } from '../http/route.ts';
 import { allowedMethods } from './allowed-methods.ts';
 import { dashboardPages, type SignInSource } from './dashboard-pages.ts';
 import { drainRefusedBody } from './drain-refused-body.ts';

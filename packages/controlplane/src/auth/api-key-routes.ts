@@ -12,33 +12,25 @@ import type { Selectable } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import type { ApiKeysTable } from '../db/generated/tables.ts';
 import { actorOf } from '../http/actor.ts';
-import { mutate, mutationSchema } from '../http/mutation.ts';
+import { mutate, mutation, mutationSchema } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
+import { route } from '../http/route.ts';
 import { timestamp, timestampOrNull } from '../http/timestamps.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
 import { createApiKey, knownScopes, revokeApiKey } from './api-keys.ts';
 
 /** `GET|POST /api-keys`, `DELETE /api-keys/{id}`. */
 export function apiKeyRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
-    routes.get(
-      '/api-keys',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'listApiKeys',
-          summary: 'List API keys',
-          description:
-            'Returns one page of API keys, including revoked ones, ordered by name. Secrets are never returned.',
-          tags: ['access'],
-          querystring: pageQuerySchema,
-          response: { 200: apiKeyPageSchema },
-        },
-      },
-      async ({ query: { cursor, limit } }) => {
+    route(api, 'GET', '/api-keys', {
+      scope: 'admin',
+      operationId: 'listApiKeys',
+      summary: 'List API keys',
+      description: 'Returns one page of API keys, including revoked ones, ordered by name. Secrets are never returned.',
+      tags: ['access'],
+      querystring: pageQuerySchema,
+      response: { 200: apiKeyPageSchema },
+      handler: async ({ query: { cursor, limit } }) => {
         let select = db
           .selectFrom('api_keys')
           .selectAll()
@@ -47,25 +39,20 @@ export function apiKeyRoutes(db: Database): (api: FastifyInstance) => void {
         if (cursor) select = select.where('name', '>', String(decodeCursor(cursor, ['text'])[0]));
         return toPage(await select.execute(), limit, view, (row) => [row.name]);
       },
-    );
-    routes.post(
-      '/api-keys',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'createApiKey',
-          summary: 'Create an API key',
-          description:
-            'Creates a key with the given scopes. The secret is returned only once: it is empty in a dry run and ' +
-            'when a request is replayed by its Idempotency-Key. The name must be unique, including among revoked ' +
-            'keys.',
-          tags: ['access'],
-          ...mutationSchema,
-          body: createApiKeySchema,
-          response: { 200: createdApiKeySchema, 201: createdApiKeySchema },
-        },
-      },
-      (request, reply) =>
+    });
+    route(api, 'POST', '/api-keys', {
+      scope: 'admin',
+      operationId: 'createApiKey',
+      summary: 'Create an API key',
+      description:
+        'Creates a key with the given scopes. The secret is returned only once: it is empty in a dry run and ' +
+        'when a request is replayed by its Idempotency-Key. The name must be unique, including among revoked ' +
+        'keys.',
+      tags: ['access'],
+      ...mutationSchema,
+      body: createApiKeySchema,
+      response: { 200: createdApiKeySchema, 201: createdApiKeySchema },
+      handler: (request, reply) =>
         mutate<CreatedApiKey>(db, {
           request,
           reply,
@@ -77,33 +64,22 @@ export function apiKeyRoutes(db: Database): (api: FastifyInstance) => void {
           },
           withoutSecret: (created) => ({ ...created, secret: '' }),
         }),
-    );
-    routes.delete(
-      '/api-keys/:id',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'revokeApiKey',
-          summary: 'Revoke an API key',
-          description: 'Revokes the key immediately. It stays in the list of keys. Revoking it again has no effect.',
-          tags: ['access'],
-          params: idParamsSchema,
-          ...mutationSchema,
-          response: { 200: apiKeySchema },
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const { id } = request.params;
-            await revokeApiKey(tx, id, actorOf(request));
-            return view(await byId(tx, id));
-          },
-        }),
-    );
+    });
+    route(api, 'DELETE', '/api-keys/:id', {
+      scope: 'admin',
+      operationId: 'revokeApiKey',
+      summary: 'Revoke an API key',
+      description: 'Revokes the key immediately. It stays in the list of keys. Revoking it again has no effect.',
+      tags: ['access'],
+      params: idParamsSchema,
+      ...mutationSchema,
+      response: { 200: apiKeySchema },
+      handler: mutation(db, 200, async (tx, request) => {
+        const { id } = request.params;
+        await revokeApiKey(tx, id, actorOf(request));
+        return view(await byId(tx, id));
+      }),
+    });
   };
 }
 

@@ -10,11 +10,10 @@ import type { FastifyInstance } from 'fastify';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
-import { mutate, mutationSchema } from '../http/mutation.ts';
+import { mutation, mutationSchema } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { grantScope, revokeScope, scopeGrantView } from './scope-grants.ts';
 
 const tags = ['access'];
@@ -22,23 +21,17 @@ const tags = ['access'];
 /** Routes that manage the scopes granted to JWT subjects. */
 export function scopeGrantRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
-    routes.get(
-      '/scope-grants',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'listScopeGrants',
-          summary: 'List scope grants',
-          description:
-            'Returns one page of the scopes granted to JWT subjects, including revoked grants, ordered by subject. ' +
-            'Scopes that come from the roles claim of a token are not listed.',
-          tags,
-          querystring: scopeGrantListQuerySchema,
-          response: { 200: scopeGrantPageSchema },
-        },
-      },
-      async ({ query: { cursor, limit, subject } }) => {
+    route(api, 'GET', '/scope-grants', {
+      scope: 'admin',
+      operationId: 'listScopeGrants',
+      summary: 'List scope grants',
+      description:
+        'Returns one page of the scopes granted to JWT subjects, including revoked grants, ordered by subject. ' +
+        'Scopes that come from the roles claim of a token are not listed.',
+      tags,
+      querystring: scopeGrantListQuerySchema,
+      response: { 200: scopeGrantPageSchema },
+      handler: async ({ query: { cursor, limit, subject } }) => {
         let select = db
           .selectFrom('scope_grants')
           .selectAll()
@@ -52,58 +45,38 @@ export function scopeGrantRoutes(db: Database): (api: FastifyInstance) => void {
         }
         return toPage(await select.execute(), limit, scopeGrantView, (row) => [row.subject, row.id]);
       },
-    );
-    routes.post(
-      '/scope-grants',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'createScopeGrant',
-          summary: 'Grant a scope to a user',
-          description:
-            'Grants a scope to every JWT with the given subject (`sub`), starting with its next request. Fails with ' +
-            '409 if the subject already has an active grant of this scope.',
-          tags,
-          ...mutationSchema,
-          body: createScopeGrantSchema,
-          response: { 200: scopeGrantSchema, 201: scopeGrantSchema },
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 201,
-          work: async (tx) => byId(tx, await grantScope(tx, { ...request.body, actor: actorOf(request) })),
-        }),
-    );
-    routes.delete(
-      '/scope-grants/:id',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'revokeScopeGrant',
-          summary: 'Revoke a scope grant',
-          description:
-            'Revokes the grant immediately, including for tokens that were already issued. Revoking it again has no ' +
-            'effect.',
-          tags,
-          params: idParamsSchema,
-          ...mutationSchema,
-          response: { 200: scopeGrantSchema },
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            await revokeScope(tx, request.params.id, actorOf(request));
-            return byId(tx, request.params.id);
-          },
-        }),
-    );
+    });
+    route(api, 'POST', '/scope-grants', {
+      scope: 'admin',
+      operationId: 'createScopeGrant',
+      summary: 'Grant a scope to a user',
+      description:
+        'Grants a scope to every JWT with the given subject (`sub`), starting with its next request. Fails with ' +
+        '409 if the subject already has an active grant of this scope.',
+      tags,
+      ...mutationSchema,
+      body: createScopeGrantSchema,
+      response: { 200: scopeGrantSchema, 201: scopeGrantSchema },
+      handler: mutation(db, 201, async (tx, request) =>
+        byId(tx, await grantScope(tx, { ...request.body, actor: actorOf(request) })),
+      ),
+    });
+    route(api, 'DELETE', '/scope-grants/:id', {
+      scope: 'admin',
+      operationId: 'revokeScopeGrant',
+      summary: 'Revoke a scope grant',
+      description:
+        'Revokes the grant immediately, including for tokens that were already issued. Revoking it again has no ' +
+        'effect.',
+      tags,
+      params: idParamsSchema,
+      ...mutationSchema,
+      response: { 200: scopeGrantSchema },
+      handler: mutation(db, 200, async (tx, request) => {
+        await revokeScope(tx, request.params.id, actorOf(request));
+        return byId(tx, request.params.id);
+      }),
+    });
   };
 }
 

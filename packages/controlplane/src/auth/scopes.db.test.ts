@@ -2,7 +2,7 @@ import type { Problem } from '@hoodcloud/contracts/http/problem';
 import { includesScope, KEY_SCOPES, SCOPES, type Scope } from '@hoodcloud/contracts/http/scopes';
 import Fastify from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { demandScopes, needs } from '../http/route-scope.ts';
+import { demandScopes } from '../http/route.ts';
 import { ApiFixture } from '../testing/http/api-fixture.ts';
 import { createApiKey } from './api-keys.ts';
 
@@ -200,7 +200,7 @@ describe('scopes (spec, API Surface)', () => {
   it('a server with a route without a scope does not start', async () => {
     const app = Fastify();
     demandScopes(app);
-    app.get('/fine', { ...needs('read') }, async () => ({}));
+    app.get('/fine', { config: { scope: 'read' } }, async () => ({}));
     expect(() => app.get('/forgotten', async () => ({}))).toThrow('GET /forgotten states no scope');
   });
 });

@@ -14,8 +14,7 @@ import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
 import { mutate, mutationSchema } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
 import { storeChainFiles } from '../manifests/stored-files.ts';
 import { unsignedManifestProblems } from '../manifests/unsigned-manifest.ts';
@@ -33,42 +32,31 @@ const tags = ['chains'];
 /** Routes for clients that write manifests. */
 export function manifestRoutes(parts: ManifestRouteParts): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
-    routes.get(
-      '/chains/:id/components/:binary/release-settings',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'getReleaseSettings',
-          summary: 'Get where a component’s releases are published',
-          description:
-            'Returns the release source of the component’s preset and profile, the keys that must have signed a ' +
-            'download, and whether an unsigned manifest can be stored.',
-          tags,
-          params: componentParamsSchema,
-          response: { 200: releaseSettingsSchema },
-        },
-      },
-      ({ params }) => releaseSettings(parts, params.id, params.binary),
-    );
-    routes.put(
-      '/chains/:id/components/:binary',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'putChainComponent',
-          summary: 'Add a client to a chain’s stored profile',
-          description:
-            'Lists a client that nodes of the chain run, or gives it another preset. Sending the same request again ' +
-            'changes nothing. Fails with 409 `profile_not_stored` if the profile is in the config directory.',
-          tags,
-          params: componentParamsSchema,
-          ...mutationSchema,
-          body: putComponentSchema,
-          response: { 200: chainComponentSchema },
-        },
-      },
-      async (request, reply) => {
+    route(api, 'GET', '/chains/:id/components/:binary/release-settings', {
+      scope: 'read',
+      operationId: 'getReleaseSettings',
+      summary: 'Get where a component’s releases are published',
+      description:
+        'Returns the release source of the component’s preset and profile, the keys that must have signed a ' +
+        'download, and whether an unsigned manifest can be stored.',
+      tags,
+      params: componentParamsSchema,
+      response: { 200: releaseSettingsSchema },
+      handler: ({ params }) => releaseSettings(parts, params.id, params.binary),
+    });
+    route(api, 'PUT', '/chains/:id/components/:binary', {
+      scope: 'admin',
+      operationId: 'putChainComponent',
+      summary: 'Add a client to a chain’s stored profile',
+      description:
+        'Lists a client that nodes of the chain run, or gives it another preset. Sending the same request again ' +
+        'changes nothing. Fails with 409 `profile_not_stored` if the profile is in the config directory.',
+      tags,
+      params: componentParamsSchema,
+      ...mutationSchema,
+      body: putComponentSchema,
+      response: { 200: chainComponentSchema },
+      handler: async (request, reply) => {
         await requireChain(parts.chains, request.params.id);
         return mutate(parts.db, {
           request,
@@ -77,28 +65,23 @@ export function manifestRoutes(parts: ManifestRouteParts): (api: FastifyInstance
           work: (tx) => putComponent(tx, parts.chains, { ...request.params, ...request.body, actor: actorOf(request) }),
         });
       },
-    );
-    routes.put(
-      '/chains/:id/manifests/:upgradeId',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'putManifest',
-          summary: 'Store an upgrade manifest',
-          description:
-            'Validates a manifest and stores it in the control plane. Sending the same one again changes nothing. ' +
-            'A different one fails with `chain_file_exists` unless `replace` is set, and a file of the config ' +
-            'directory is never replaced. Without a signature by one of `HOODCLOUD_MANIFEST_KEYS`, a manifest has ' +
-            'the authority of a manual rollout: it is refused if those are denied, it cannot set `hooks`, ' +
-            '`config_edits` or `container`, and its `released_at` does not count towards a minimum release age.',
-          tags,
-          params: manifestParamsSchema,
-          ...mutationSchema,
-          body: putManifestSchema,
-          response: { 200: manifestSchema },
-        },
-      },
-      async (request, reply) => {
+    });
+    route(api, 'PUT', '/chains/:id/manifests/:upgradeId', {
+      scope: 'admin',
+      operationId: 'putManifest',
+      summary: 'Store an upgrade manifest',
+      description:
+        'Validates a manifest and stores it in the control plane. Sending the same one again changes nothing. ' +
+        'A different one fails with `chain_file_exists` unless `replace` is set, and a file of the config ' +
+        'directory is never replaced. Without a signature by one of `HOODCLOUD_MANIFEST_KEYS`, a manifest has ' +
+        'the authority of a manual rollout: it is refused if those are denied, it cannot set `hooks`, ' +
+        '`config_edits` or `container`, and its `released_at` does not count towards a minimum release age.',
+      tags,
+      params: manifestParamsSchema,
+      ...mutationSchema,
+      body: putManifestSchema,
+      response: { 200: manifestSchema },
+      handler: async (request, reply) => {
         await requireChain(parts.chains, request.params.id);
         return mutate(parts.db, {
           request,
@@ -107,7 +90,7 @@ export function manifestRoutes(parts: ManifestRouteParts): (api: FastifyInstance
           work: (tx) => putManifest(tx, parts, { ...request.params, ...request.body, actor: actorOf(request) }),
         });
       },
-    );
+    });
   };
 }
 

@@ -11,10 +11,9 @@ import { controlRequestSchema } from '@hoodcloud/contracts/http/rollout-requests
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
-import { mutate, mutationSchema } from '../http/mutation.ts';
+import { mutate, mutation, mutationSchema } from '../http/mutation.ts';
 import { notFound } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { findNode } from '../nodes/node-read-model.ts';
 import { updateNode } from '../nodes/update-node.ts';
 import { approveNode, type PrepareChain } from './enroll-host.ts';
@@ -28,24 +27,18 @@ const tags = ['nodes'];
 /** Routes for enrollment tokens, and for approving, updating and removing nodes. */
 export function enrollmentRoutes(db: Database, prepareChain: PrepareChain): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
-    routes.post(
-      '/enrollment-tokens',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'createEnrollmentToken',
-          summary: 'Create an enrollment token',
-          description:
-            'Creates a token with which hosts register their own nodes, and the shell command that does so. Both are ' +
-            'returned only once. Fails with 422 `enrollment_unavailable` if hosts could not verify the gateway.',
-          tags,
-          ...mutationSchema,
-          body: createEnrollmentTokenSchema,
-          response: { 200: createdEnrollmentTokenSchema, 201: createdEnrollmentTokenSchema },
-        },
-      },
-      (request, reply) =>
+    route(api, 'POST', '/enrollment-tokens', {
+      scope: 'admin',
+      operationId: 'createEnrollmentToken',
+      summary: 'Create an enrollment token',
+      description:
+        'Creates a token with which hosts register their own nodes, and the shell command that does so. Both are ' +
+        'returned only once. Fails with 422 `enrollment_unavailable` if hosts could not verify the gateway.',
+      tags,
+      ...mutationSchema,
+      body: createEnrollmentTokenSchema,
+      response: { 200: createdEnrollmentTokenSchema, 201: createdEnrollmentTokenSchema },
+      handler: (request, reply) =>
         mutate<CreatedEnrollmentToken>(db, {
           request,
           reply,
@@ -57,48 +50,32 @@ export function enrollmentRoutes(db: Database, prepareChain: PrepareChain): (api
           },
           withoutSecret: (created) => ({ ...created, token: '', command: '' }),
         }),
-    );
-    routes.get(
-      '/enrollment-tokens',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'listEnrollmentTokens',
-          summary: 'List enrollment tokens',
-          description: 'Returns one page of tokens in any status, newest first. Secrets are never returned.',
-          tags,
-          querystring: pageQuerySchema,
-          response: { 200: enrollmentTokenPageSchema },
-        },
-      },
-      ({ query }) => listEnrollmentTokens(db, query),
-    );
-    routes.delete(
-      '/enrollment-tokens/:id',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'revokeEnrollmentToken',
-          summary: 'Revoke an enrollment token',
-          description: 'No further host can enroll with the token. Nodes that have enrolled are not affected.',
-          tags,
-          params: idParamsSchema,
-          ...mutationSchema,
-          response: { 200: enrollmentTokenSchema },
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const revoked = await revokeEnrollmentToken(tx, request.params.id, actorOf(request));
-            if (revoked === null) throw notFound('enrollment_token', request.params.id);
-            return revoked;
-          },
-        }),
-    );
+    });
+    route(api, 'GET', '/enrollment-tokens', {
+      scope: 'admin',
+      operationId: 'listEnrollmentTokens',
+      summary: 'List enrollment tokens',
+      description: 'Returns one page of tokens in any status, newest first. Secrets are never returned.',
+      tags,
+      querystring: pageQuerySchema,
+      response: { 200: enrollmentTokenPageSchema },
+      handler: ({ query }) => listEnrollmentTokens(db, query),
+    });
+    route(api, 'DELETE', '/enrollment-tokens/:id', {
+      scope: 'admin',
+      operationId: 'revokeEnrollmentToken',
+      summary: 'Revoke an enrollment token',
+      description: 'No further host can enroll with the token. Nodes that have enrolled are not affected.',
+      tags,
+      params: idParamsSchema,
+      ...mutationSchema,
+      response: { 200: enrollmentTokenSchema },
+      handler: mutation(db, 200, async (tx, request) => {
+        const revoked = await revokeEnrollmentToken(tx, request.params.id, actorOf(request));
+        if (revoked === null) throw notFound('enrollment_token', request.params.id);
+        return revoked;
+      }),
+    });
     const change = {
       tags,
       params: idParamsSchema,
@@ -106,85 +83,52 @@ export function enrollmentRoutes(db: Database, prepareChain: PrepareChain): (api
       body: controlRequestSchema,
       response: { 200: nodeSchema },
     };
-    routes.post(
-      '/nodes/:id/approve',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'approveNode',
-          summary: 'Approve a pending node',
-          description:
-            'Lets a node connect that enrolled with a token that requires approval. A new chain gets its profile ' +
-            'now. Has no effect on a node that is not pending.',
-          ...change,
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const { params, body } = request;
-            await approveNode(tx, prepareChain, params.id, { actor: actorOf(request), reason: body.reason });
-            return nodeById(tx, params.id);
-          },
-        }),
-    );
-    routes.post(
-      '/nodes/:id/update',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'updateNode',
-          summary: 'Rename or relabel a node',
-          description:
-            'Changes the node’s name or labels. Its ID, credential and history stay. Fails with 409 if the name is ' +
-            'taken. Labels decide which nodes may be down together, so they cannot be changed while a rollout is ' +
-            'upgrading or has staged the node.',
-          ...change,
-          body: updateNodeSchema,
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const { id, name } = await nodeById(tx, request.params.id);
-            await updateNode(tx, id, request.body, actorOf(request));
-            if (request.body.labels !== undefined) await requireIdle(tx, id, name, 'relabel');
-            return nodeById(tx, id);
-          },
-        }),
-    );
-    routes.post(
-      '/nodes/:id/remove',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'removeNode',
-          summary: 'Remove a node',
-          description:
-            'Revokes the node’s credential, resolves its incidents and makes it `terminated`. Its history is kept, ' +
-            'its name can be used again, and nothing changes on the host. Fails with 409 `node_busy` while a rollout ' +
-            'is upgrading or has staged the node. Removing it again has no effect.',
-          ...change,
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const { params, body } = request;
-            await removeNode(tx, params.id, { actor: actorOf(request), reason: body.reason });
-            return nodeById(tx, params.id);
-          },
-        }),
-    );
+    route(api, 'POST', '/nodes/:id/approve', {
+      scope: 'admin',
+      operationId: 'approveNode',
+      summary: 'Approve a pending node',
+      description:
+        'Lets a node connect that enrolled with a token that requires approval. A new chain gets its profile ' +
+        'now. Has no effect on a node that is not pending.',
+      ...change,
+      handler: mutation(db, 200, async (tx, request) => {
+        const { params, body } = request;
+        await approveNode(tx, prepareChain, params.id, { actor: actorOf(request), reason: body.reason });
+        return nodeById(tx, params.id);
+      }),
+    });
+    route(api, 'POST', '/nodes/:id/update', {
+      scope: 'admin',
+      operationId: 'updateNode',
+      summary: 'Rename or relabel a node',
+      description:
+        'Changes the node’s name or labels. Its ID, credential and history stay. Fails with 409 if the name is ' +
+        'taken. Labels decide which nodes may be down together, so they cannot be changed while a rollout is ' +
+        'upgrading or has staged the node.',
+      ...change,
+      body: updateNodeSchema,
+      handler: mutation(db, 200, async (tx, request) => {
+        const { id, name } = await nodeById(tx, request.params.id);
+        await updateNode(tx, id, request.body, actorOf(request));
+        if (request.body.labels !== undefined) await requireIdle(tx, id, name, 'relabel');
+        return nodeById(tx, id);
+      }),
+    });
+    route(api, 'POST', '/nodes/:id/remove', {
+      scope: 'admin',
+      operationId: 'removeNode',
+      summary: 'Remove a node',
+      description:
+        'Revokes the node’s credential, resolves its incidents and makes it `terminated`. Its history is kept, ' +
+        'its name can be used again, and nothing changes on the host. Fails with 409 `node_busy` while a rollout ' +
+        'is upgrading or has staged the node. Removing it again has no effect.',
+      ...change,
+      handler: mutation(db, 200, async (tx, request) => {
+        const { params, body } = request;
+        await removeNode(tx, params.id, { actor: actorOf(request), reason: body.reason });
+        return nodeById(tx, params.id);
+      }),
+    });
   };
 }
 

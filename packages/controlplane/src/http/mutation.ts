@@ -37,6 +37,15 @@ export async function mutate<Body>(db: Database, mutation: Mutation<Body>): Prom
   return dryRun ? rehearse(db, mutation) : onceByKey(db, mutation);
 }
 
+/** The handler of a mutation that has nothing to do outside its transaction. */
+export function mutation<Request extends FastifyRequest, Body>(
+  db: Database,
+  status: Mutation<Body>['status'],
+  work: (tx: Transaction<Tables>, request: Request, reply: FastifyReply) => Promise<Body>,
+): (request: Request, reply: FastifyReply) => Promise<Body> {
+  return (request, reply) => mutate(db, { request, reply, status, work: (tx) => work(tx, request, reply) });
+}
+
 async function rehearse<Body>(db: Database, { reply, work, withoutSecret }: Mutation<Body>): Promise<Body> {
   const transaction = await db.startTransaction().execute();
   try {

@@ -11,10 +11,9 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Database } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
 import { etagOf, requireMatch } from '../http/etag.ts';
-import { conditionalMutationSchema, mutate } from '../http/mutation.ts';
+import { conditionalMutationSchema, mutation } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { findIncident, type IncidentReads, listIncidents } from './incident-read-model.ts';
 import { acknowledgeIncident, resolveIncident } from './incident-service.ts';
 
@@ -42,65 +41,44 @@ const CONTROL_DOCS = {
  */
 export function incidentRoutes(db: Database, runbooks = DEFAULT_RUNBOOKS): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
-    routes.get(
-      '/incidents',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listIncidents',
-          summary: 'List incidents',
-          description: 'Returns one page of the incidents that match the filters, newest first.',
-          tags,
-          querystring: incidentListQuerySchema,
-          response: { 200: incidentPageSchema },
-        },
-      },
-      ({ query }) => listIncidents({ db, runbooks }, query),
-    );
-    routes.get(
-      '/incidents/:id',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'getIncident',
-          summary: 'Get an incident',
-          description:
-            'Returns the incident with a link to its runbook. Send the ETag of the response as If-Match to ' +
-            'acknowledge or resolve it only if it has not changed.',
-          tags,
-          ...one,
-        },
-      },
-      async ({ params }, reply) => {
+    route(api, 'GET', '/incidents', {
+      scope: 'read',
+      operationId: 'listIncidents',
+      summary: 'List incidents',
+      description: 'Returns one page of the incidents that match the filters, newest first.',
+      tags,
+      querystring: incidentListQuerySchema,
+      response: { 200: incidentPageSchema },
+      handler: ({ query }) => listIncidents({ db, runbooks }, query),
+    });
+    route(api, 'GET', '/incidents/:id', {
+      scope: 'read',
+      operationId: 'getIncident',
+      summary: 'Get an incident',
+      description:
+        'Returns the incident with a link to its runbook. Send the ETag of the response as If-Match to ' +
+        'acknowledge or resolve it only if it has not changed.',
+      tags,
+      ...one,
+      handler: async ({ params }, reply) => {
         const incident = await incidentById({ db, runbooks }, params.id);
         reply.header('etag', incidentEtag(incident));
         return incident;
       },
-    );
+    });
     for (const kind of ['acknowledge', 'resolve'] as const) {
-      routes.post(
-        `/incidents/:id/${kind}`,
-        {
-          ...needs('operate'),
-          schema: {
-            operationId: `${kind}Incident`,
-            ...CONTROL_DOCS[kind],
-            tags,
-            ...conditionalMutationSchema,
-            body: controlRequestSchema,
-            ...one,
-          },
-        },
-        (request, reply) =>
-          mutate(db, {
-            request,
-            reply,
-            status: 200,
-            work: (tx) =>
-              order({ db: tx, runbooks }, request, kind, { id: request.params.id, reason: request.body.reason }),
-          }),
-      );
+      route(api, 'POST', `/incidents/:id/${kind}`, {
+        scope: 'operate',
+        operationId: `${kind}Incident`,
+        ...CONTROL_DOCS[kind],
+        tags,
+        ...conditionalMutationSchema,
+        body: controlRequestSchema,
+        ...one,
+        handler: mutation(db, 200, (tx, request) =>
+          order({ db: tx, runbooks }, request, kind, { id: request.params.id, reason: request.body.reason }),
+        ),
+      });
     }
   };
 }

@@ -12,10 +12,9 @@ import {
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
-import { mutate, mutationSchema } from '../http/mutation.ts';
+import { mutation, mutationSchema } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { findChannel, findDelivery, listChannels, listDeliveries } from './notification-read-model.ts';
 import { requestResend, requestTest } from './notification-service.ts';
 
@@ -32,146 +31,96 @@ export function notificationRoutes(db: Database): (api: FastifyInstance) => void
 }
 
 function channelRoutes(api: FastifyInstance, db: Database): void {
-  const routes = typedRoutes(api);
   const params = channelParamsSchema;
-  routes.get(
-    '/notifications/channels',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listNotificationChannels',
-        summary: 'List notification channels',
-        description:
-          'Returns every channel that is or once was configured, ordered by name, with its filter, backlog, last ' +
-          'error and number of dead letters.',
-        tags,
-        response: { 200: notificationChannelListSchema },
-      },
-    },
-    async () => ({ items: await listChannels(db) }),
-  );
-  routes.post(
-    '/notifications/channels/:name/test',
-    {
-      ...needs('operate'),
-      schema: {
-        operationId: 'testNotificationChannel',
-        summary: 'Send a test notification',
-        description:
-          'Queues a test message, which is attempted once. Poll the returned delivery for the result. Fails with ' +
-          '409 if the channel is no longer configured.',
-        tags,
-        params,
-        ...mutationSchema,
-        ...requestedDelivery,
-      },
-    },
-    (request, reply) =>
-      mutate(db, {
-        request,
-        reply,
-        status: 202,
-        work: async (tx) => {
-          const { name } = await configuredChannel(tx, request.params.name);
-          return deliveryById(tx, await requestTest(tx, name, actorOf(request)));
-        },
-      }),
-  );
-  routes.post(
-    '/notifications/channels/:name/retry',
-    {
-      ...needs('operate'),
-      schema: {
-        operationId: 'retryDeadLetters',
-        summary: 'Retry the dead letters of a channel',
-        description:
-          'Queues each dead letter of the channel for one more attempt and returns their number. Failed test ' +
-          'messages are not retried. Fails with 409 if the channel is no longer configured.',
-        tags,
-        params,
-        ...mutationSchema,
-        response: { 200: resendAnswerSchema, 202: resendAnswerSchema },
-      },
-    },
-    (request, reply) =>
-      mutate(db, {
-        request,
-        reply,
-        status: 202,
-        work: async (tx) => {
-          const { name } = await configuredChannel(tx, request.params.name);
-          return { due: await requestResend(tx, { channel: name }, actorOf(request)) };
-        },
-      }),
-  );
+  route(api, 'GET', '/notifications/channels', {
+    scope: 'read',
+    operationId: 'listNotificationChannels',
+    summary: 'List notification channels',
+    description:
+      'Returns every channel that is or once was configured, ordered by name, with its filter, backlog, last ' +
+      'error and number of dead letters.',
+    tags,
+    response: { 200: notificationChannelListSchema },
+    handler: async () => ({ items: await listChannels(db) }),
+  });
+  route(api, 'POST', '/notifications/channels/:name/test', {
+    scope: 'operate',
+    operationId: 'testNotificationChannel',
+    summary: 'Send a test notification',
+    description:
+      'Queues a test message, which is attempted once. Poll the returned delivery for the result. Fails with ' +
+      '409 if the channel is no longer configured.',
+    tags,
+    params,
+    ...mutationSchema,
+    ...requestedDelivery,
+    handler: mutation(db, 202, async (tx, request) => {
+      const { name } = await configuredChannel(tx, request.params.name);
+      return deliveryById(tx, await requestTest(tx, name, actorOf(request)));
+    }),
+  });
+  route(api, 'POST', '/notifications/channels/:name/retry', {
+    scope: 'operate',
+    operationId: 'retryDeadLetters',
+    summary: 'Retry the dead letters of a channel',
+    description:
+      'Queues each dead letter of the channel for one more attempt and returns their number. Failed test ' +
+      'messages are not retried. Fails with 409 if the channel is no longer configured.',
+    tags,
+    params,
+    ...mutationSchema,
+    response: { 200: resendAnswerSchema, 202: resendAnswerSchema },
+    handler: mutation(db, 202, async (tx, request) => {
+      const { name } = await configuredChannel(tx, request.params.name);
+      return { due: await requestResend(tx, { channel: name }, actorOf(request)) };
+    }),
+  });
 }
 
 function deliveryRoutes(api: FastifyInstance, db: Database): void {
-  const routes = typedRoutes(api);
   const params = idParamsSchema;
-  routes.get(
-    '/notifications/deliveries',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listNotificationDeliveries',
-        summary: 'List dead letters and test messages',
-        description:
-          'Returns one page of dead letters, their retries and test messages, newest first. Notifications that ' +
-          'were delivered normally are not listed.',
-        tags,
-        querystring: deliveryListQuerySchema,
-        response: { 200: deliveryPageSchema },
-      },
-    },
-    ({ query }) => listDeliveries(db, query),
-  );
-  routes.get(
-    '/notifications/deliveries/:id',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getNotificationDelivery',
-        summary: 'Get a notification delivery',
-        description: 'Returns the status, number of attempts and last error of a dead letter or test message.',
-        tags,
-        params,
-        response: { 200: notificationDeliverySchema },
-      },
-    },
-    (request) => deliveryById(db, request.params.id),
-  );
-  routes.post(
-    '/notifications/deliveries/:id/retry',
-    {
-      ...needs('operate'),
-      schema: {
-        operationId: 'retryDeadLetter',
-        summary: 'Retry a dead letter',
-        description:
-          'Queues the dead letter for one more attempt. Poll the delivery for the result. Fails with 409 if it is ' +
-          'not the dead letter of an event, or if its channel is no longer configured.',
-        tags,
-        params,
-        ...mutationSchema,
-        ...requestedDelivery,
-      },
-    },
-    (request, reply) =>
-      mutate(db, {
-        request,
-        reply,
-        status: 202,
-        work: async (tx) => {
-          const { id, channel } = await deliveryById(tx, request.params.id);
-          await configuredChannel(tx, channel);
-          if ((await requestResend(tx, { id }, actorOf(request))) === 0) {
-            throw new ProblemError(409, 'not_a_dead_letter', 'Only the dead letter of an event can be retried.');
-          }
-          return deliveryById(tx, id);
-        },
-      }),
-  );
+  route(api, 'GET', '/notifications/deliveries', {
+    scope: 'read',
+    operationId: 'listNotificationDeliveries',
+    summary: 'List dead letters and test messages',
+    description:
+      'Returns one page of dead letters, their retries and test messages, newest first. Notifications that ' +
+      'were delivered normally are not listed.',
+    tags,
+    querystring: deliveryListQuerySchema,
+    response: { 200: deliveryPageSchema },
+    handler: ({ query }) => listDeliveries(db, query),
+  });
+  route(api, 'GET', '/notifications/deliveries/:id', {
+    scope: 'read',
+    operationId: 'getNotificationDelivery',
+    summary: 'Get a notification delivery',
+    description: 'Returns the status, number of attempts and last error of a dead letter or test message.',
+    tags,
+    params,
+    response: { 200: notificationDeliverySchema },
+    handler: (request) => deliveryById(db, request.params.id),
+  });
+  route(api, 'POST', '/notifications/deliveries/:id/retry', {
+    scope: 'operate',
+    operationId: 'retryDeadLetter',
+    summary: 'Retry a dead letter',
+    description:
+      'Queues the dead letter for one more attempt. Poll the delivery for the result. Fails with 409 if it is ' +
+      'not the dead letter of an event, or if its channel is no longer configured.',
+    tags,
+    params,
+    ...mutationSchema,
+    ...requestedDelivery,
+    handler: mutation(db, 202, async (tx, request) => {
+      const { id, channel } = await deliveryById(tx, request.params.id);
+      await configuredChannel(tx, channel);
+      if ((await requestResend(tx, { id }, actorOf(request))) === 0) {
+        throw new ProblemError(409, 'not_a_dead_letter', 'Only the dead letter of an event can be retried.');
+      }
+      return deliveryById(tx, id);
+    }),
+  });
 }
 
 /** @throws ProblemError 404 for an unknown channel, or 409 for one that is no longer configured */

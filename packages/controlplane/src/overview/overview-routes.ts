@@ -3,8 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import { listApprovals } from '../approvals/approval-read-model.ts';
 import type { Database } from '../db/database.ts';
 import { type Identity, identityOf } from '../http/actor.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
 import { signingCounts, tallySigning } from '../nodes/validator-list.ts';
 import { withLiveReadiness } from '../upcoming/live-readiness.ts';
@@ -18,22 +17,17 @@ const MOST_UPCOMING = 5;
 /** `GET /overview`: the whole installation in one response. */
 export function overviewRoutes(db: Database, files: ChainFiles): (api: FastifyInstance) => void {
   return (api) => {
-    typedRoutes(api).get(
-      '/overview',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'getOverview',
-          summary: 'Get an overview of the installation',
-          description:
-            'Returns what needs an operator, which upgrades are coming, which rollouts are running, and the health ' +
-            'and versions of each chain.',
-          tags: ['overview'],
-          response: { 200: overviewSchema },
-        },
-      },
-      (request) => overview(db, files, identityOf(request)),
-    );
+    route(api, 'GET', '/overview', {
+      scope: 'read',
+      operationId: 'getOverview',
+      summary: 'Get an overview of the installation',
+      description:
+        'Returns what needs an operator, which upgrades are coming, which rollouts are running, and the health ' +
+        'and versions of each chain.',
+      tags: ['overview'],
+      response: { 200: overviewSchema },
+      handler: (request) => overview(db, files, identityOf(request)),
+    });
   };
 }
 

@@ -12,11 +12,10 @@ import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
 import { etagOf, requireMatch } from '../http/etag.ts';
-import { conditionalMutationSchema, mutate } from '../http/mutation.ts';
+import { conditionalMutationSchema, mutation } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { isAsSaid, lockPolicy, type PolicyRef, removePolicy, writePolicy } from './policies.ts';
 import { policyViews } from './policy-read-model.ts';
 
@@ -53,21 +52,16 @@ const etagOfPolicy = ({ id, revision }: Pick<PolicyView, 'id' | 'revision'>) => 
 const NO_POLICY = etagOf(['no policy']);
 
 function addList(api: FastifyInstance, db: Database): void {
-  typedRoutes(api).get(
-    '/policies',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listPolicies',
-        summary: 'List policies',
-        description:
-          'Returns one page of policies, ordered by kind and name, ' + 'each with the number of nodes it covers.',
-        tags,
-        querystring: policyListQuerySchema,
-        response: { 200: policyPageSchema },
-      },
-    },
-    async ({ query: { cursor, limit, kind, managed_by } }) => {
+  route(api, 'GET', '/policies', {
+    scope: 'read',
+    operationId: 'listPolicies',
+    summary: 'List policies',
+    description:
+      'Returns one page of policies, ordered by kind and name, ' + 'each with the number of nodes it covers.',
+    tags,
+    querystring: policyListQuerySchema,
+    response: { 200: policyPageSchema },
+    handler: async ({ query: { cursor, limit, kind, managed_by } }) => {
       let select = db
         .selectFrom('policies')
         .selectAll()
@@ -88,7 +82,7 @@ function addList(api: FastifyInstance, db: Database): void {
       );
       return { ...page, items: await policyViews(db, page.items) };
     },
-  );
+  });
 }
 
 const pathOf = (kind: PolicyKind) => `/policies/${kind}/:name`;
@@ -99,102 +93,75 @@ function operationOf(verb: 'get' | 'put' | 'delete', kind: PolicyKind): string {
 }
 
 function addGet(api: FastifyInstance, db: Database, kind: PolicyKind): void {
-  typedRoutes(api).get(
-    pathOf(kind),
-    {
-      ...needs('read'),
-      schema: {
-        operationId: operationOf('get', kind),
-        summary: `Get a ${nounOf(kind)}`,
-        description:
-          `${PURPOSES[kind]} ` +
-          'Returns the policy and the number of nodes it covers. Send its ETag as If-Match to make a later ' +
-          'change conditional.',
-        tags,
-        params: policyNameParamsSchema,
-        response: { 200: policySchema },
-      },
-    },
-    async ({ params: { name } }, reply) => {
+  route(api, 'GET', pathOf(kind), {
+    scope: 'read',
+    operationId: operationOf('get', kind),
+    summary: `Get a ${nounOf(kind)}`,
+    description:
+      `${PURPOSES[kind]} ` +
+      'Returns the policy and the number of nodes it covers. Send its ETag as If-Match to make a later ' +
+      'change conditional.',
+    tags,
+    params: policyNameParamsSchema,
+    response: { 200: policySchema },
+    handler: async ({ params: { name } }, reply) => {
       const policy = await byRef(db, { kind, name });
       reply.header('etag', etagOfPolicy(policy));
       return policy;
     },
-  );
+  });
 }
 
 function addPut(api: FastifyInstance, db: Database, kind: PolicyKind): void {
-  typedRoutes(api).put(
-    pathOf(kind),
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: operationOf('put', kind),
-        summary: `Create or replace a ${nounOf(kind)}`,
-        description: `${PURPOSES[kind]} The change applies to active rollouts immediately. Sending the same policy again changes nothing.`,
-        tags,
-        params: policyNameParamsSchema,
-        ...conditionalMutationSchema,
-        body: putPolicySchema(kind),
-        response: { 200: policySchema },
-      },
-    },
-    (request, reply) =>
-      mutate(db, {
-        request,
-        reply,
-        status: 200,
-        work: async (tx) => {
-          const ref = { kind, name: request.params.name };
-          const before = await lockPolicy(tx, ref);
-          requireMatch(request, before ? etagOfPolicy(before) : NO_POLICY);
-          const body = request.body as { spec: unknown; managed_by: string | null; reason?: string };
-          // An identical PUT changes nothing and wakes no rollout.
-          if (!before || !isAsSaid(before, body)) {
-            await writePolicy(tx, ref, before, { ...body, actor: actorOf(request) });
-          }
-          const policy = await byRef(tx, ref);
-          reply.header('etag', etagOfPolicy(policy));
-          return policy;
-        },
-      }),
-  );
+  route(api, 'PUT', pathOf(kind), {
+    scope: 'admin',
+    operationId: operationOf('put', kind),
+    summary: `Create or replace a ${nounOf(kind)}`,
+    description: `${PURPOSES[kind]} The change applies to active rollouts immediately. Sending the same policy again changes nothing.`,
+    tags,
+    params: policyNameParamsSchema,
+    ...conditionalMutationSchema,
+    body: putPolicySchema(kind),
+    response: { 200: policySchema },
+    handler: mutation(db, 200, async (tx, request, reply) => {
+      const ref = { kind, name: request.params.name };
+      const before = await lockPolicy(tx, ref);
+      requireMatch(request, before ? etagOfPolicy(before) : NO_POLICY);
+      const body = request.body as { spec: unknown; managed_by: string | null; reason?: string };
+      // An identical PUT changes nothing and wakes no rollout.
+      if (!before || !isAsSaid(before, body)) {
+        await writePolicy(tx, ref, before, { ...body, actor: actorOf(request) });
+      }
+      const policy = await byRef(tx, ref);
+      reply.header('etag', etagOfPolicy(policy));
+      return policy;
+    }),
+  });
 }
 
 function addDelete(api: FastifyInstance, db: Database, kind: PolicyKind): void {
-  typedRoutes(api).delete(
-    pathOf(kind),
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: operationOf('delete', kind),
-        summary: `Delete a ${nounOf(kind)}`,
-        description:
-          `${PURPOSES[kind]} ` +
-          'Deletes the policy and returns it as it was. Rollouts that it was blocking are re-evaluated ' +
-          'immediately.',
-        tags,
-        params: policyNameParamsSchema,
-        ...conditionalMutationSchema,
-        response: { 200: policySchema },
-      },
-    },
-    (request, reply) =>
-      mutate(db, {
-        request,
-        reply,
-        status: 200,
-        work: async (tx) => {
-          const ref = { kind, name: request.params.name };
-          const row = await lockPolicy(tx, ref);
-          if (!row) throw notFound('policy', `${kind}/${ref.name}`);
-          requireMatch(request, etagOfPolicy(row));
-          const policy = await byRef(tx, ref);
-          await removePolicy(tx, row, actorOf(request));
-          return policy;
-        },
-      }),
-  );
+  route(api, 'DELETE', pathOf(kind), {
+    scope: 'admin',
+    operationId: operationOf('delete', kind),
+    summary: `Delete a ${nounOf(kind)}`,
+    description:
+      `${PURPOSES[kind]} ` +
+      'Deletes the policy and returns it as it was. Rollouts that it was blocking are re-evaluated ' +
+      'immediately.',
+    tags,
+    params: policyNameParamsSchema,
+    ...conditionalMutationSchema,
+    response: { 200: policySchema },
+    handler: mutation(db, 200, async (tx, request) => {
+      const ref = { kind, name: request.params.name };
+      const row = await lockPolicy(tx, ref);
+      if (!row) throw notFound('policy', `${kind}/${ref.name}`);
+      requireMatch(request, etagOfPolicy(row));
+      const policy = await byRef(tx, ref);
+      await removePolicy(tx, row, actorOf(request));
+      return policy;
+    }),
+  });
 }
 
 async function byRef(db: Db, { kind, name }: PolicyRef): Promise<PolicyView> {

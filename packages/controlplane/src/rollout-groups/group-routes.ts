@@ -21,8 +21,7 @@ import { actorOf } from '../http/actor.ts';
 import { requireMatch } from '../http/etag.ts';
 import { conditionalMutationSchema, mutate, mutationSchema } from '../http/mutation.ts';
 import { notFound } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { planRollback } from '../plans/rollback-plan.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { createGroup, planGroup } from './create-group.ts';
@@ -53,24 +52,19 @@ export function groupRoutes(parts: GroupRouteParts): (api: FastifyInstance) => v
 }
 
 function addCreation(api: FastifyInstance, { db, sources }: GroupRouteParts): void {
-  typedRoutes(api).post(
-    '/rollout-groups',
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: 'createRolloutGroup',
-        summary: 'Create a rollout group',
-        description:
-          'Creates a pending group that upgrades several binaries of a chain, one after the other. Manifests ' +
-          'and templates are read now, so later changes to them do not affect the group. A chain can have only ' +
-          'one active rollout or group. With `dry_run`, returns the plan (200) and creates nothing.',
-        tags,
-        ...mutationSchema,
-        body: createRolloutGroupSchema,
-        response: { 200: rolloutGroupPlanSchema, 201: rolloutGroupDetailSchema },
-      },
-    },
-    async (request, reply) => {
+  route(api, 'POST', '/rollout-groups', {
+    scope: 'admin',
+    operationId: 'createRolloutGroup',
+    summary: 'Create a rollout group',
+    description:
+      'Creates a pending group that upgrades several binaries of a chain, one after the other. Manifests ' +
+      'and templates are read now, so later changes to them do not affect the group. A chain can have only ' +
+      'one active rollout or group. With `dry_run`, returns the plan (200) and creates nothing.',
+    tags,
+    ...mutationSchema,
+    body: createRolloutGroupSchema,
+    response: { 200: rolloutGroupPlanSchema, 201: rolloutGroupDetailSchema },
+    handler: async (request, reply) => {
       if (request.query.dry_run) return planGroup(db, sources, request.body);
       return mutate(db, {
         request,
@@ -79,97 +73,75 @@ function addCreation(api: FastifyInstance, { db, sources }: GroupRouteParts): vo
         work: async (tx) => groupById(tx, await createGroup(tx, sources, request.body, actorOf(request))),
       });
     },
-  );
+  });
 }
 
 function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
-  const routes = typedRoutes(api);
-  routes.get(
-    '/rollout-groups',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listRolloutGroups',
-        summary: 'List rollout groups',
-        description: 'Returns one page of rollout groups, newest first.',
-        tags,
-        querystring: rolloutGroupListQuerySchema,
-        response: { 200: rolloutGroupPageSchema },
-      },
-    },
-    ({ query }) => listGroups(db, query),
-  );
-  routes.get(
-    '/rollout-groups/:id',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getRolloutGroup',
-        summary: 'Get a rollout group',
-        description:
-          'Returns the group with the rollouts of the components that have started, the reasons it is waiting ' +
-          'and the actions that are currently allowed. Send the ETag as If-Match with an action to have it ' +
-          'rejected if the status changed or someone else acted in the meantime.',
-        tags,
-        params: idParamsSchema,
-        response: { 200: rolloutGroupDetailSchema },
-      },
-    },
-    async ({ params }, reply) => {
+  route(api, 'GET', '/rollout-groups', {
+    scope: 'read',
+    operationId: 'listRolloutGroups',
+    summary: 'List rollout groups',
+    description: 'Returns one page of rollout groups, newest first.',
+    tags,
+    querystring: rolloutGroupListQuerySchema,
+    response: { 200: rolloutGroupPageSchema },
+    handler: ({ query }) => listGroups(db, query),
+  });
+  route(api, 'GET', '/rollout-groups/:id', {
+    scope: 'read',
+    operationId: 'getRolloutGroup',
+    summary: 'Get a rollout group',
+    description:
+      'Returns the group with the rollouts of the components that have started, the reasons it is waiting ' +
+      'and the actions that are currently allowed. Send the ETag as If-Match with an action to have it ' +
+      'rejected if the status changed or someone else acted in the meantime.',
+    tags,
+    params: idParamsSchema,
+    response: { 200: rolloutGroupDetailSchema },
+    handler: async ({ params }, reply) => {
       const group = await groupById(db, params.id);
       reply.header('etag', await groupEtag(db, params.id));
       return group;
     },
-  );
-  routes.get(
-    '/rollout-groups/:id/status',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getRolloutGroupStatus',
-        summary: 'Get the progress of a rollout group',
-        description:
-          'Returns the status of the group and the node counts of every component, including components that ' +
-          'have not started.',
-        tags,
-        params: idParamsSchema,
-        response: { 200: rolloutGroupStatusSchema },
-      },
-    },
-    async ({ params }) => {
+  });
+  route(api, 'GET', '/rollout-groups/:id/status', {
+    scope: 'read',
+    operationId: 'getRolloutGroupStatus',
+    summary: 'Get the progress of a rollout group',
+    description:
+      'Returns the status of the group and the node counts of every component, including components that ' +
+      'have not started.',
+    tags,
+    params: idParamsSchema,
+    response: { 200: rolloutGroupStatusSchema },
+    handler: async ({ params }) => {
       const status = await findGroupStatus(db, params.id);
       if (!status) throw notFound('rollout_group', params.id);
       return status;
     },
-  );
+  });
 }
 
 function addRollbackPlan(api: FastifyInstance, { db, sources }: GroupRouteParts): void {
-  typedRoutes(api).get(
-    '/rollout-groups/:id/rollback-plan',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'planGroupRollback',
-        summary: 'Preview the rollback of a group',
-        description:
-          'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
-          'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
-        tags,
-        params: idParamsSchema,
-        querystring: rollbackPlanQuerySchema,
-        response: { 200: rollbackPlanSchema },
-      },
-    },
-    async ({ params, query }) => {
+  route(api, 'GET', '/rollout-groups/:id/rollback-plan', {
+    scope: 'read',
+    operationId: 'planGroupRollback',
+    summary: 'Preview the rollback of a group',
+    description:
+      'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
+      'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
+    tags,
+    params: idParamsSchema,
+    querystring: rollbackPlanQuerySchema,
+    response: { 200: rollbackPlanSchema },
+    handler: async ({ params, query }) => {
       if (!(await groupExists(db, params.id))) throw notFound('rollout_group', params.id);
       return planRollback(db, sources.targets.chains, { group_id: params.id }, query.keep_data);
     },
-  );
+  });
 }
 
 function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
-  const routes = typedRoutes(api);
   const answers = {
     tags,
     params: idParamsSchema,
@@ -177,45 +149,35 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
     response: { 200: rolloutGroupDetailSchema },
   };
   for (const kind of CONTROLS) {
-    routes.post(
-      `/rollout-groups/:id/${kind}`,
-      {
-        ...needs('operate'),
-        schema: {
-          operationId: `${kind}RolloutGroup`,
-          ...GROUP_CONTROL_DESCRIPTIONS[kind],
-          body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
-          ...answers,
-        },
-      },
-      (request, reply) =>
+    route(api, 'POST', `/rollout-groups/:id/${kind}`, {
+      scope: 'operate',
+      operationId: `${kind}RolloutGroup`,
+      ...GROUP_CONTROL_DESCRIPTIONS[kind],
+      body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
+      ...answers,
+      handler: (request, reply) =>
         order(parts, request, reply, {
           groupId: request.params.id,
           kind,
           reason: request.body.reason,
           terms: request.body,
         }),
-    );
+    });
   }
-  routes.post(
-    '/rollout-groups/:id/skip',
-    {
-      ...needs('operate'),
-      schema: {
-        operationId: 'skipRolloutGroupComponent',
-        ...GROUP_CONTROL_DESCRIPTIONS.skip,
-        body: skipComponentSchema,
-        ...answers,
-      },
-    },
-    (request, reply) =>
+  route(api, 'POST', '/rollout-groups/:id/skip', {
+    scope: 'operate',
+    operationId: 'skipRolloutGroupComponent',
+    ...GROUP_CONTROL_DESCRIPTIONS.skip,
+    body: skipComponentSchema,
+    ...answers,
+    handler: (request, reply) =>
       order(parts, request, reply, {
         groupId: request.params.id,
         kind: 'skip',
         componentIndex: request.body.component_index,
         reason: request.body.reason,
       }),
-  );
+  });
 }
 
 /** Applies a control and returns the updated group. */

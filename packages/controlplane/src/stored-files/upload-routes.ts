@@ -12,10 +12,9 @@ import { foreignArtifacts, originRefusal } from '@hoodcloud/domain/release/trust
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
-import { mutate, mutationSchema } from '../http/mutation.ts';
+import { mutate, mutation, mutationSchema } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
 import { requireStorable } from './file-store.ts';
 import { listUploads, type NewUpload, receiveUpload, removeUpload } from './uploads.ts';
@@ -28,63 +27,41 @@ const SILENCE_MS = 60_000;
 export function uploadRoutes(db: Database, chains: ChainFiles): (api: FastifyInstance) => void {
   return (api) => {
     void api.register(async (scope) => putRoute(scope, db, chains));
-    const routes = typedRoutes(api);
-    routes.get(
-      '/uploads',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listUploads',
-          summary: 'List uploaded files',
-          description: 'Returns every uploaded file, with what still needs it.',
-          tags,
-          response: { 200: uploadListSchema },
-        },
-      },
-      async () => ({ items: await listUploads(db) }),
-    );
-    routes.get(
-      '/uploads/:sha256',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'getUpload',
-          summary: 'Get an uploaded file’s details',
-          description: 'Shows whether the control plane has a file, and what still needs it.',
-          tags,
-          params: uploadParamsSchema,
-          response: { 200: uploadSchema },
-        },
-      },
-      ({ params }) => requireUpload(db, params.sha256),
-    );
-    routes.delete(
-      '/uploads/:sha256',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'deleteUpload',
-          summary: 'Delete an uploaded file',
-          description: 'Deletes a file before it expires. Fails with `upload_needed` while something needs it.',
-          tags,
-          params: uploadParamsSchema,
-          ...mutationSchema,
-          querystring: uploadQuerySchema,
-          response: { 200: uploadSchema },
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const upload = await requireUpload(tx, request.params.sha256);
-            await removeUpload(tx, upload, { actor: actorOf(request), reason: request.query.reason ?? null });
-            return upload;
-          },
-        }),
-    );
+    route(api, 'GET', '/uploads', {
+      scope: 'read',
+      operationId: 'listUploads',
+      summary: 'List uploaded files',
+      description: 'Returns every uploaded file, with what still needs it.',
+      tags,
+      response: { 200: uploadListSchema },
+      handler: async () => ({ items: await listUploads(db) }),
+    });
+    route(api, 'GET', '/uploads/:sha256', {
+      scope: 'read',
+      operationId: 'getUpload',
+      summary: 'Get an uploaded file’s details',
+      description: 'Shows whether the control plane has a file, and what still needs it.',
+      tags,
+      params: uploadParamsSchema,
+      response: { 200: uploadSchema },
+      handler: ({ params }) => requireUpload(db, params.sha256),
+    });
+    route(api, 'DELETE', '/uploads/:sha256', {
+      scope: 'admin',
+      operationId: 'deleteUpload',
+      summary: 'Delete an uploaded file',
+      description: 'Deletes a file before it expires. Fails with `upload_needed` while something needs it.',
+      tags,
+      params: uploadParamsSchema,
+      ...mutationSchema,
+      querystring: uploadQuerySchema,
+      response: { 200: uploadSchema },
+      handler: mutation(db, 200, async (tx, request) => {
+        const upload = await requireUpload(tx, request.params.sha256);
+        await removeUpload(tx, upload, { actor: actorOf(request), reason: request.query.reason ?? null });
+        return upload;
+      }),
+    });
   };
 }
 
@@ -92,26 +69,22 @@ export function uploadRoutes(db: Database, chains: ChainFiles): (api: FastifyIns
 function putRoute(scope: FastifyInstance, db: Database, chains: ChainFiles): void {
   scope.removeAllContentTypeParsers();
   scope.addContentTypeParser('*', (_request, _body, done) => done(null));
-  typedRoutes(scope).put(
-    '/chains/:id/uploads/:sha256/:name',
-    {
-      config: { ...needs('admin').config, takesFile: true },
-      schema: {
-        operationId: 'putUpload',
-        summary: 'Upload a binary, an archive or a signature',
-        description:
-          `Stores the body, of up to ${MAX_STORED_BYTES / 1024 ** 3} GiB, if it has the checksum in the path. Put the ` +
-          '`url` of the response into a manifest or an announcement; the upload alone installs nothing. The file is ' +
-          `kept for ${KEEP_UPLOAD_DAYS} days, and then for as long as something needs it. An interrupted upload ` +
-          'stores nothing, and any upload can be repeated.',
-        tags,
-        params: putUploadParamsSchema,
-        ...mutationSchema,
-        querystring: uploadQuerySchema,
-        response: { 200: uploadSchema },
-      },
-    },
-    async (request, reply) => {
+  route(scope, 'PUT', '/chains/:id/uploads/:sha256/:name', {
+    scope: 'admin',
+    operationId: 'putUpload',
+    summary: 'Upload a binary, an archive or a signature',
+    description:
+      `Stores the body, of up to ${MAX_STORED_BYTES / 1024 ** 3} GiB, if it has the checksum in the path. Put the ` +
+      '`url` of the response into a manifest or an announcement; the upload alone installs nothing. The file is ' +
+      `kept for ${KEEP_UPLOAD_DAYS} days, and then for as long as something needs it. An interrupted upload ` +
+      'stores nothing, and any upload can be repeated.',
+    tags,
+    params: putUploadParamsSchema,
+    ...mutationSchema,
+    querystring: uploadQuerySchema,
+    response: { 200: uploadSchema },
+    options: { config: { takesFile: true } },
+    handler: async (request, reply) => {
       const { id: chain, sha256, name } = request.params;
       const audit = { actor: actorOf(request), reason: request.query.reason ?? null };
       const upload = { chain, checksum: `sha256:${sha256}`, name, ...audit };
@@ -121,7 +94,7 @@ function putRoute(scope: FastifyInstance, db: Database, chains: ChainFiles): voi
         mutate(db, { request, reply, status: 200, work }),
       );
     },
-  );
+  });
 }
 
 async function requireUpload(db: Db, sha256: string): Promise<UploadView> {

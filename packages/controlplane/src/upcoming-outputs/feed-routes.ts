@@ -2,34 +2,30 @@ import { calendarFeedQuerySchema } from '@hoodcloud/contracts/http/calendar-feed
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import type { Database } from '../db/database.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { feedEntries } from './feed-entries.ts';
 import { renderICalendar } from './icalendar.ts';
 
 /** `GET /calendar.ics`. */
 export function feedRoutes(db: Database): (api: FastifyInstance) => void {
   return (api) => {
-    typedRoutes(api).get(
-      '/calendar.ics',
-      {
-        config: { scope: 'read', takesCalendarKey: true },
-        schema: {
-          operationId: 'getCalendarFeed',
-          summary: 'Get the calendar as an iCalendar feed',
-          description:
-            'Returns one event for each upgrade that has an estimated time or a deadline. Proposed upgrades are ' +
-            'tentative, and done or cancelled ones stay for 30 days. Calendar applications cannot send headers, so ' +
-            'they authenticate with `key`.',
-          tags: ['upcoming'],
-          querystring: calendarFeedQuerySchema,
-          response: { 200: { content: { 'text/calendar': { schema: z.string() } } } },
-        },
-      },
-      async ({ query: { chain_profile_id: chain } }, reply) => {
+    route(api, 'GET', '/calendar.ics', {
+      scope: 'read',
+      operationId: 'getCalendarFeed',
+      summary: 'Get the calendar as an iCalendar feed',
+      description:
+        'Returns one event for each upgrade that has an estimated time or a deadline. Proposed upgrades are ' +
+        'tentative, and done or cancelled ones stay for 30 days. Calendar applications cannot send headers, so ' +
+        'they authenticate with `key`.',
+      tags: ['upcoming'],
+      querystring: calendarFeedQuerySchema,
+      response: { 200: { content: { 'text/calendar': { schema: z.string() } } } },
+      options: { config: { takesCalendarKey: true } },
+      handler: async ({ query: { chain_profile_id: chain } }, reply) => {
         const name = chain === undefined ? 'Chain upgrades' : `Upgrades of ${chain}`;
         const file = await renderICalendar(name, await feedEntries(db, chain, new Date()));
         return reply.type('text/calendar; charset=utf-8').header('cache-control', 'no-store').send(file);
       },
-    );
+    });
   };
 }

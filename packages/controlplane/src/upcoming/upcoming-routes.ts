@@ -19,8 +19,7 @@ import { actorOf } from '../http/actor.ts';
 import { mutate, mutationSchema } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
-import { needs } from '../http/route-scope.ts';
-import { typedRoutes } from '../http/typed-routes.ts';
+import { route } from '../http/route.ts';
 import { type AdoptionFiles, adoptDraft, draftAsManifest } from './adopt-draft.ts';
 import { announce } from './announce.ts';
 import { dismissUpcoming } from './dismiss-upcoming.ts';
@@ -52,148 +51,112 @@ export function upcomingRoutes(db: Database, files: AdoptionFiles): (api: Fastif
     addAnnounce(api, db, files);
     addAdopt(api, db, files);
     for (const control of ['dismiss', 'restore'] as const) {
-      typedRoutes(api).post(
-        `/upcoming-upgrades/:id/${control}`,
-        {
-          ...needs('admin'),
-          schema: {
-            ...DISMISSALS[control],
-            tags,
-            params: idParamsSchema,
-            ...mutationSchema,
-            body: dismissUpcomingSchema,
-            response,
-          },
-        },
-        (request, reply) => {
+      route(api, 'POST', `/upcoming-upgrades/:id/${control}`, {
+        scope: 'admin',
+        ...DISMISSALS[control],
+        tags,
+        params: idParamsSchema,
+        ...mutationSchema,
+        body: dismissUpcomingSchema,
+        response,
+        handler: (request, reply) => {
           const dismissal = { ...request.params, ...request.body, control, actor: actorOf(request) };
           return mutate(db, { request, reply, status: 200, work: (tx) => dismissUpcoming(tx, files, dismissal) });
         },
-      );
+      });
     }
   };
 }
 
 function addReads(api: FastifyInstance, db: Database, { chains }: AdoptionFiles): void {
-  const routes = typedRoutes(api);
-  routes.get(
-    '/upcoming-upgrades',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listUpcomingUpgrades',
-        summary: 'List upcoming upgrades',
-        description:
-          'Lists what the sources announce, manifests with a fork, and rollouts with a start height or time, merged ' +
-          'into one item per upgrade. The soonest comes first, and those without a date last.',
-        tags,
-        querystring: upcomingQuerySchema,
-        response: { 200: pageSchema(upcomingUpgradeSchema) },
-      },
-    },
-    async ({ query }) => {
+  route(api, 'GET', '/upcoming-upgrades', {
+    scope: 'read',
+    operationId: 'listUpcomingUpgrades',
+    summary: 'List upcoming upgrades',
+    description:
+      'Lists what the sources announce, manifests with a fork, and rollouts with a start height or time, merged ' +
+      'into one item per upgrade. The soonest comes first, and those without a date last.',
+    tags,
+    querystring: upcomingQuerySchema,
+    response: { 200: pageSchema(upcomingUpgradeSchema) },
+    handler: async ({ query }) => {
       const page = pageOf(await readUpcoming(db, { chain: query.chain_profile_id, state: query.state }), query);
       return { ...page, items: await Promise.all(page.items.map((item) => withLiveReadiness(db, chains, item))) };
     },
-  );
-  routes.get(
-    '/upcoming-upgrades/:id',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getUpcomingUpgrade',
-        summary: 'Get an upcoming upgrade',
-        description: 'Returns one upgrade in any state, with its announcements, draft, manifests and rollouts.',
-        tags,
-        params: idParamsSchema,
-        response,
-      },
-    },
-    async ({ params }) => withLiveReadiness(db, chains, await requireUpcoming(db, params.id)),
-  );
-  routes.get(
-    '/upgrade-sources',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listUpgradeSources',
-        summary: 'List the sources of upcoming upgrades',
-        description: 'Shows when each source of each chain was last read. While one fails, upgrades may be missing.',
-        tags,
-        response: { 200: upgradeSourcesSchema },
-      },
-    },
-    async () => ({ items: await readUpgradeSources(db) }),
-  );
+  });
+  route(api, 'GET', '/upcoming-upgrades/:id', {
+    scope: 'read',
+    operationId: 'getUpcomingUpgrade',
+    summary: 'Get an upcoming upgrade',
+    description: 'Returns one upgrade in any state, with its announcements, draft, manifests and rollouts.',
+    tags,
+    params: idParamsSchema,
+    response,
+    handler: async ({ params }) => withLiveReadiness(db, chains, await requireUpcoming(db, params.id)),
+  });
+  route(api, 'GET', '/upgrade-sources', {
+    scope: 'read',
+    operationId: 'listUpgradeSources',
+    summary: 'List the sources of upcoming upgrades',
+    description: 'Shows when each source of each chain was last read. While one fails, upgrades may be missing.',
+    tags,
+    response: { 200: upgradeSourcesSchema },
+    handler: async () => ({ items: await readUpgradeSources(db) }),
+  });
 }
 
 function addAnnounce(api: FastifyInstance, db: Database, files: AdoptionFiles): void {
-  typedRoutes(api).put(
-    '/chains/:id/announcements/:key',
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: 'announceUpgrade',
-        summary: 'Announce an upgrade',
-        description:
-          'For build pipelines: announces a version, or the binary for a governance plan, and returns the upcoming ' +
-          'upgrade that it is part of. Sending the same body again changes nothing. Another checksum marks ' +
-          'the draft as `changed`. To withdraw it, send it with the status `cancelled`.',
-        tags,
-        params: announcementParamsSchema,
-        ...mutationSchema,
-        body: announceSchema,
-        response,
-      },
-    },
-    async (request, reply) => {
+  route(api, 'PUT', '/chains/:id/announcements/:key', {
+    scope: 'admin',
+    operationId: 'announceUpgrade',
+    summary: 'Announce an upgrade',
+    description:
+      'For build pipelines: announces a version, or the binary for a governance plan, and returns the upcoming ' +
+      'upgrade that it is part of. Sending the same body again changes nothing. Another checksum marks ' +
+      'the draft as `changed`. To withdraw it, send it with the status `cancelled`.',
+    tags,
+    params: announcementParamsSchema,
+    ...mutationSchema,
+    body: announceSchema,
+    response,
+    handler: async (request, reply) => {
       const { id: chain, key } = request.params;
       if (!(await (await files.chains.latest(chain)).chains.chains()).includes(chain)) throw notFound('chain', chain);
       const announcing = { ...request.body, chain, key, actor: actorOf(request) };
       return mutate(db, { request, reply, status: 200, work: (tx) => announce(tx, files, announcing) });
     },
-  );
+  });
 }
 
 function addAdopt(api: FastifyInstance, db: Database, files: AdoptionFiles): void {
-  typedRoutes(api).post(
-    '/upcoming-upgrades/:id/manifest',
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: 'renderDraftManifest',
-        summary: 'Write the draft of an upcoming upgrade as a manifest',
-        description:
-          'Returns the manifest that the draft would become, to review and then to sign or commit. It stores nothing. ' +
-          'Fails as adopting does if the draft is incomplete or a file was replaced.',
-        tags,
-        params: idParamsSchema,
-        body: draftManifestRequestSchema,
-        response: { 200: draftManifestSchema },
-      },
-    },
-    ({ params, body }) => db.transaction().execute((tx) => draftAsManifest(tx, files, params.id, body)),
-  );
-  typedRoutes(api).post(
-    '/upcoming-upgrades/:id/adopt',
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: 'adoptDraft',
-        summary: 'Adopt the draft of an upcoming upgrade',
-        description:
-          'Stores the draft as an unsigned manifest for each node type that has none, and lists them in `manifests`. ' +
-          'It starts nothing, and is refused wherever an unsigned manifest is, ' +
-          'unless `trust.drafts` in the chain’s profile accepts what vouches for the draft. Fails with `draft_unusable` if the ' +
-          'draft is incomplete, and with `draft_changed` if a file was replaced.',
-        tags,
-        params: idParamsSchema,
-        ...mutationSchema,
-        body: adoptDraftSchema,
-        response,
-      },
-    },
-    (request, reply) => {
+  route(api, 'POST', '/upcoming-upgrades/:id/manifest', {
+    scope: 'admin',
+    operationId: 'renderDraftManifest',
+    summary: 'Write the draft of an upcoming upgrade as a manifest',
+    description:
+      'Returns the manifest that the draft would become, to review and then to sign or commit. It stores nothing. ' +
+      'Fails as adopting does if the draft is incomplete or a file was replaced.',
+    tags,
+    params: idParamsSchema,
+    body: draftManifestRequestSchema,
+    response: { 200: draftManifestSchema },
+    handler: ({ params, body }) => db.transaction().execute((tx) => draftAsManifest(tx, files, params.id, body)),
+  });
+  route(api, 'POST', '/upcoming-upgrades/:id/adopt', {
+    scope: 'admin',
+    operationId: 'adoptDraft',
+    summary: 'Adopt the draft of an upcoming upgrade',
+    description:
+      'Stores the draft as an unsigned manifest for each node type that has none, and lists them in `manifests`. ' +
+      'It starts nothing, and is refused wherever an unsigned manifest is, ' +
+      'unless `trust.drafts` in the chain’s profile accepts what vouches for the draft. Fails with `draft_unusable` if the ' +
+      'draft is incomplete, and with `draft_changed` if a file was replaced.',
+    tags,
+    params: idParamsSchema,
+    ...mutationSchema,
+    body: adoptDraftSchema,
+    response,
+    handler: (request, reply) => {
       const adoption = { ...request.body, actor: actorOf(request) };
       return mutate(db, {
         request,
@@ -202,7 +165,7 @@ function addAdopt(api: FastifyInstance, db: Database, files: AdoptionFiles): voi
         work: (tx) => adoptDraft(tx, files, request.params.id, adoption),
       });
     },
-  );
+  });
 }
 
 /** Estimates move with every block, so a cursor names the last item, and its position in case that has gone. */

@@ -15,8 +15,7 @@ import { streamEvents } from '../../events/event-stream.ts';
 import { assertNoGap } from '../../events/pruned-events.ts';
 import type { Logger } from '../../feature/feature.ts';
 import { notFound } from '../../http/problem-error.ts';
-import { needs } from '../../http/route-scope.ts';
-import { typedRoutes } from '../../http/typed-routes.ts';
+import { route } from '../../http/route.ts';
 import { groupExists } from '../../rollout-groups/group-read-model.ts';
 import { rolloutExists } from '../../rollouts/read/rollout-read-model.ts';
 
@@ -35,84 +34,62 @@ export interface EventRouteParts {
 export function eventRoutes(given: EventRouteParts): (api: FastifyInstance) => void {
   const parts = { ...given, feed: new EventFeed(given) };
   return (api) => {
-    const routes = typedRoutes(api);
     const answers = { querystring: eventListQuerySchema, response: { 200: eventPageSchema } };
-    routes.get(
-      '/events',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listEvents',
-          summary: 'List or stream events',
-          description:
-            'Returns the events after the sequence number `after`, oldest first. With `Accept: text/event-stream`, ' +
-            'streams them as server-sent events instead; send `Last-Event-ID` to resume a stream. Fails with 410 if ' +
-            'retention has deleted events after that number.',
-          tags,
-          ...answers,
-        },
-      },
-      (request, reply) => answer(parts, request, reply, request.query),
-    );
-    routes.get(
-      '/audit',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listAudit',
-          summary: 'Search the audit log',
-          description:
-            'Returns one page of the events that match the filters, newest first. Each event names the actor who ' +
-            'caused it.',
-          tags,
-          querystring: auditQuerySchema,
-          response: { 200: auditPageSchema },
-        },
-      },
-      ({ query }) => listAudit(parts.db, query),
-    );
-    routes.get(
-      '/rollouts/:id/events',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listRolloutEvents',
-          summary: 'List or stream the events of a rollout',
-          description:
-            'Works like `GET /events`, for one rollout. Its events are never deleted before the rollout has ' +
-            'finished.',
-          tags,
-          params: idParamsSchema,
-          ...answers,
-        },
-      },
-      async (request, reply) => {
+    route(api, 'GET', '/events', {
+      scope: 'read',
+      operationId: 'listEvents',
+      summary: 'List or stream events',
+      description:
+        'Returns the events after the sequence number `after`, oldest first. With `Accept: text/event-stream`, ' +
+        'streams them as server-sent events instead; send `Last-Event-ID` to resume a stream. Fails with 410 if ' +
+        'retention has deleted events after that number.',
+      tags,
+      ...answers,
+      handler: (request, reply) => answer(parts, request, reply, request.query),
+    });
+    route(api, 'GET', '/audit', {
+      scope: 'read',
+      operationId: 'listAudit',
+      summary: 'Search the audit log',
+      description:
+        'Returns one page of the events that match the filters, newest first. Each event names the actor who ' +
+        'caused it.',
+      tags,
+      querystring: auditQuerySchema,
+      response: { 200: auditPageSchema },
+      handler: ({ query }) => listAudit(parts.db, query),
+    });
+    route(api, 'GET', '/rollouts/:id/events', {
+      scope: 'read',
+      operationId: 'listRolloutEvents',
+      summary: 'List or stream the events of a rollout',
+      description:
+        'Works like `GET /events`, for one rollout. Its events are never deleted before the rollout has ' + 'finished.',
+      tags,
+      params: idParamsSchema,
+      ...answers,
+      handler: async (request, reply) => {
         const { id: rolloutId } = request.params;
         if (!(await rolloutExists(parts.db, rolloutId))) throw notFound('rollout', rolloutId);
         return answer(parts, request, reply, { ...request.query, rolloutId });
       },
-    );
-    routes.get(
-      '/rollout-groups/:id/events',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listRolloutGroupEvents',
-          summary: 'List or stream the events of a rollout group',
-          description:
-            'Works like `GET /events`, for one group and the rollouts of its components. These events are never ' +
-            'deleted before the group has finished.',
-          tags,
-          params: idParamsSchema,
-          ...answers,
-        },
-      },
-      async (request, reply) => {
+    });
+    route(api, 'GET', '/rollout-groups/:id/events', {
+      scope: 'read',
+      operationId: 'listRolloutGroupEvents',
+      summary: 'List or stream the events of a rollout group',
+      description:
+        'Works like `GET /events`, for one group and the rollouts of its components. These events are never ' +
+        'deleted before the group has finished.',
+      tags,
+      params: idParamsSchema,
+      ...answers,
+      handler: async (request, reply) => {
         const { id: groupId } = request.params;
         if (!(await groupExists(parts.db, groupId))) throw notFound('rollout_group', groupId);
         return answer(parts, request, reply, { ...request.query, groupId });
       },
-    );
+    });
   };
 }
 

@@ -10,8 +10,7 @@ import { validatorListQuerySchema, validatorPageSchema } from '@hoodcloud/contra
 import type { FastifyInstance } from 'fastify';
 import { readNodeLogs } from '../../commands/node-logs.ts';
 import type { Database } from '../../db/database.ts';
-import { needs } from '../../http/route-scope.ts';
-import { typedRoutes } from '../../http/typed-routes.ts';
+import { route } from '../../http/route.ts';
 import { findNodeMetrics } from '../../nodes/node-metrics.ts';
 import { listValidators } from '../../nodes/validator-list.ts';
 
@@ -23,57 +22,41 @@ export function addMonitoringRoutes(
   db: Database,
   nodeById: (id: string) => Promise<NodeView>,
 ): void {
-  const routes = typedRoutes(api);
-  routes.get(
-    '/validators',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listValidators',
-        summary: 'List validators and their recent signatures',
-        description:
-          'Returns one page of the nodes that sign or have the type `validator`, with those in trouble first. A ' +
-          'validator whose status changes between two requests can move to another page; `counts` covers them all.',
-        tags,
-        querystring: validatorListQuerySchema,
-        response: { 200: validatorPageSchema },
-      },
-    },
-    ({ query }) => listValidators(db, query, new Date()),
-  );
-  routes.get(
-    '/nodes/:id/metrics',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getNodeMetrics',
-        summary: 'Get the height, lag, peers and memory of a node over time',
-        description: 'Returns values from the stored heartbeats of the node, which are kept for a day by default.',
-        tags,
-        params: idParamsSchema,
-        querystring: nodeMetricsQuerySchema,
-        response: { 200: nodeMetricsSchema },
-      },
-    },
-    async ({ params, query }) => findNodeMetrics(db, (await nodeById(params.id)).id, query.minutes, new Date()),
-  );
-  routes.get(
-    '/nodes/:id/logs',
-    {
-      // Masking cannot recognise every secret, so `read` is not enough.
-      ...needs('operate'),
-      schema: {
-        operationId: 'getNodeLogs',
-        summary: 'Get the last log lines of a node',
-        description:
-          "Asks the node's agent, and waits up to 8 seconds. The agent drops colour codes, shortens lines to 1,000 " +
-          'characters and masks the secrets that it recognises. The control plane does not keep the lines.',
-        tags,
-        params: idParamsSchema,
-        querystring: nodeLogsQuerySchema,
-        response: { 200: nodeLogsSchema },
-      },
-    },
-    async ({ params, query }) => readNodeLogs(db, await nodeById(params.id), query),
-  );
+  route(api, 'GET', '/validators', {
+    scope: 'read',
+    operationId: 'listValidators',
+    summary: 'List validators and their recent signatures',
+    description:
+      'Returns one page of the nodes that sign or have the type `validator`, with those in trouble first. A ' +
+      'validator whose status changes between two requests can move to another page; `counts` covers them all.',
+    tags,
+    querystring: validatorListQuerySchema,
+    response: { 200: validatorPageSchema },
+    handler: ({ query }) => listValidators(db, query, new Date()),
+  });
+  route(api, 'GET', '/nodes/:id/metrics', {
+    scope: 'read',
+    operationId: 'getNodeMetrics',
+    summary: 'Get the height, lag, peers and memory of a node over time',
+    description: 'Returns values from the stored heartbeats of the node, which are kept for a day by default.',
+    tags,
+    params: idParamsSchema,
+    querystring: nodeMetricsQuerySchema,
+    response: { 200: nodeMetricsSchema },
+    handler: async ({ params, query }) =>
+      findNodeMetrics(db, (await nodeById(params.id)).id, query.minutes, new Date()),
+  });
+  route(api, 'GET', '/nodes/:id/logs', {
+    scope: 'operate',
+    operationId: 'getNodeLogs',
+    summary: 'Get the last log lines of a node',
+    description:
+      "Asks the node's agent, and waits up to 8 seconds. The agent drops colour codes, shortens lines to 1,000 " +
+      'characters and masks the secrets that it recognises. The control plane does not keep the lines.',
+    tags,
+    params: idParamsSchema,
+    querystring: nodeLogsQuerySchema,
+    response: { 200: nodeLogsSchema },
+    handler: async ({ params, query }) => readNodeLogs(db, await nodeById(params.id), query),
+  });
 }

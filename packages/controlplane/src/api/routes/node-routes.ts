@@ -19,10 +19,9 @@ import { controlRequestSchema } from '@hoodcloud/contracts/http/rollout-requests
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Database, Db } from '../../db/database.ts';
 import { actorOf } from '../../http/actor.ts';
-import { mutate, mutationSchema } from '../../http/mutation.ts';
+import { mutate, mutation, mutationSchema } from '../../http/mutation.ts';
 import { notFound } from '../../http/problem-error.ts';
-import { needs } from '../../http/route-scope.ts';
-import { typedRoutes } from '../../http/typed-routes.ts';
+import { route } from '../../http/route.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
 import { fleetSummary } from '../../nodes/fleet-summary.ts';
 import { nameByOperator } from '../../nodes/naming.ts';
@@ -40,7 +39,6 @@ const ofNode = { tags, params: idParamsSchema, ...mutationSchema, response: { 20
 /** Routes for nodes and their join tokens, holds, pins and versions. */
 export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
     addMonitoringRoutes(api, db, (id) => nodeById(db, id));
     const keep = (
       request: FastifyRequest & { readonly params: { readonly id: string } },
@@ -57,120 +55,86 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
           return nodeById(tx, id);
         },
       });
-    routes.get(
-      '/nodes',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listNodes',
-          summary: 'List nodes',
-          description:
-            'Returns one page of the nodes that match the filters, ordered by name, with their components, holds ' +
-            'and pins.',
-          tags,
-          querystring: nodeListQuerySchema,
-          response: { 200: nodePageSchema },
-        },
-      },
-      ({ query }) => listNodes(db, query),
-    );
-    routes.post(
-      '/nodes',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'createNode',
-          summary: 'Register a node',
-          description:
-            'Adds a node to a chain. The name must be unique, and the chain’s profile must define the node type. To ' +
-            'connect its agent, create a join token next.',
-          tags,
-          ...mutationSchema,
-          body: createNodeSchema,
-          response: { 200: nodeSchema, 201: nodeSchema },
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 201,
-          work: async (tx) => nodeById(tx, await addNode(tx, chains, request.body, actorOf(request))),
-        }),
-    );
-    routes.get(
-      '/nodes/summary',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'getFleetSummary',
-          summary: 'Get a summary of the fleet',
-          description: 'Counts nodes by chain, state, zone and running version, for the whole fleet or one chain.',
-          tags,
-          querystring: fleetSummaryQuerySchema,
-          response: { 200: fleetSummarySchema },
-        },
-      },
-      ({ query }) => fleetSummary(db, query.chain_profile_id),
-    );
-    routes.get(
-      '/nodes/:id/upgrades',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listNodeUpgrades',
-          summary: 'List the upgrade history of a node',
-          description: 'Returns one page with an entry for each rollout that included the node, newest first.',
-          tags,
-          params: idParamsSchema,
-          querystring: pageQuerySchema,
-          response: { 200: nodeUpgradePageSchema },
-        },
-      },
-      async ({ params, query }) => {
+    route(api, 'GET', '/nodes', {
+      scope: 'read',
+      operationId: 'listNodes',
+      summary: 'List nodes',
+      description:
+        'Returns one page of the nodes that match the filters, ordered by name, with their components, holds ' +
+        'and pins.',
+      tags,
+      querystring: nodeListQuerySchema,
+      response: { 200: nodePageSchema },
+      handler: ({ query }) => listNodes(db, query),
+    });
+    route(api, 'POST', '/nodes', {
+      scope: 'admin',
+      operationId: 'createNode',
+      summary: 'Register a node',
+      description:
+        'Adds a node to a chain. The name must be unique, and the chain’s profile must define the node type. To ' +
+        'connect its agent, create a join token next.',
+      tags,
+      ...mutationSchema,
+      body: createNodeSchema,
+      response: { 200: nodeSchema, 201: nodeSchema },
+      handler: mutation(db, 201, async (tx, request) =>
+        nodeById(tx, await addNode(tx, chains, request.body, actorOf(request))),
+      ),
+    });
+    route(api, 'GET', '/nodes/summary', {
+      scope: 'read',
+      operationId: 'getFleetSummary',
+      summary: 'Get a summary of the fleet',
+      description: 'Counts nodes by chain, state, zone and running version, for the whole fleet or one chain.',
+      tags,
+      querystring: fleetSummaryQuerySchema,
+      response: { 200: fleetSummarySchema },
+      handler: ({ query }) => fleetSummary(db, query.chain_profile_id),
+    });
+    route(api, 'GET', '/nodes/:id/upgrades', {
+      scope: 'read',
+      operationId: 'listNodeUpgrades',
+      summary: 'List the upgrade history of a node',
+      description: 'Returns one page with an entry for each rollout that included the node, newest first.',
+      tags,
+      params: idParamsSchema,
+      querystring: pageQuerySchema,
+      response: { 200: nodeUpgradePageSchema },
+      handler: async ({ params, query }) => {
         const { id } = await nodeById(db, params.id);
         return listNodeUpgrades(db, id, query);
       },
-    );
-    routes.get(
-      '/nodes/:id',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'getNode',
-          summary: 'Get a node',
-          description:
-            'Returns the node with its components, holds and pins. `why` lists the reasons that explain its current ' +
-            'state.',
-          tags,
-          params: idParamsSchema,
-          response: { 200: nodeDetailSchema },
-        },
-      },
-      async ({ params }) => {
+    });
+    route(api, 'GET', '/nodes/:id', {
+      scope: 'read',
+      operationId: 'getNode',
+      summary: 'Get a node',
+      description:
+        'Returns the node with its components, holds and pins. `why` lists the reasons that explain its current ' +
+        'state.',
+      tags,
+      params: idParamsSchema,
+      response: { 200: nodeDetailSchema },
+      handler: async ({ params }) => {
         const node = await nodeById(db, params.id);
         return { ...node, readings: await latestReadings(db, node), why: await explainNodeNow(db, chains, node) };
       },
-    );
-    routes.post(
-      '/nodes/:id/join-token',
-      {
-        ...needs('admin'),
-        schema: {
-          operationId: 'createJoinToken',
-          summary: 'Create a join token',
-          description:
-            'Creates a single-use token that an agent exchanges for the node’s credential, and expires the node’s ' +
-            'other unused tokens. Joining revokes the previous credential and lifts any quarantine. The token is ' +
-            'returned only once: it is empty in a dry run and when a request is replayed by its Idempotency-Key.',
-          tags,
-          params: idParamsSchema,
-          ...mutationSchema,
-          body: joinTokenRequestSchema,
-          response: { 200: joinTokenSchema, 201: joinTokenSchema },
-        },
-      },
-      (request, reply) =>
+    });
+    route(api, 'POST', '/nodes/:id/join-token', {
+      scope: 'admin',
+      operationId: 'createJoinToken',
+      summary: 'Create a join token',
+      description:
+        'Creates a single-use token that an agent exchanges for the node’s credential, and expires the node’s ' +
+        'other unused tokens. Joining revokes the previous credential and lifts any quarantine. The token is ' +
+        'returned only once: it is empty in a dry run and when a request is replayed by its Idempotency-Key.',
+      tags,
+      params: idParamsSchema,
+      ...mutationSchema,
+      body: joinTokenRequestSchema,
+      response: { 200: joinTokenSchema, 201: joinTokenSchema },
+      handler: (request, reply) =>
         mutate(db, {
           request,
           reply,
@@ -182,89 +146,64 @@ export function nodeRoutes(db: Database, chains: ChainFiles): (api: FastifyInsta
           },
           withoutSecret: (view) => ({ ...view, join_token: '' }),
         }),
-    );
-    routes.post(
-      '/nodes/:id/hold',
-      {
-        ...needs('operate'),
-        schema: {
-          operationId: 'holdNode',
-          summary: 'Hold a node',
-          description:
-            'Stops rollouts from starting an upgrade on the node until the hold expires or is released. A new hold ' +
-            'replaces the previous one.',
-          ...ofNode,
-          body: holdNodeSchema,
-        },
-      },
-      (request, reply) => keep(request, reply, (tx, id) => holdNode(tx, id, request.body, actorOf(request))),
-    );
-    routes.post(
-      '/nodes/:id/pin',
-      {
-        ...needs('operate'),
-        schema: {
-          operationId: 'pinNode',
-          summary: 'Pin a component to a version',
-          description:
-            'Stops rollouts from upgrading the component to any other version until the pin expires or is released. ' +
-            'The version defaults to the one that is running. `binary_name` is required if the node has several ' +
-            'components.',
-          ...ofNode,
-          body: pinNodeSchema,
-        },
-      },
-      (request, reply) => keep(request, reply, (tx, id) => pinNode(tx, id, request.body, actorOf(request))),
-    );
-    routes.post(
-      '/nodes/:id/release',
-      {
-        ...needs('operate'),
-        schema: {
-          operationId: 'releaseNode',
-          summary: 'Release the holds and pins of a node',
-          description:
-            'Removes the node’s hold and all its pins, so that rollouts waiting for it can continue. Succeeds even ' +
-            'if there are none.',
-          ...ofNode,
-          body: controlRequestSchema,
-        },
-      },
-      (request, reply) => keep(request, reply, (tx, id) => releaseNode(tx, id, request.body.reason, actorOf(request))),
-    );
-    routes.post(
-      '/nodes/:id/components/:binary/version',
-      {
-        ...needs('operate'),
-        schema: {
-          operationId: 'nameVersion',
-          summary: 'Record the running version of a component',
-          description:
-            'Records which version the component is running, for when no profile, manifest or earlier rollout has ' +
-            'its checksum. Nothing changes on the host. Fails with 404 if the agent has not reported this ' +
-            'component.',
-          tags,
-          params: nodeComponentParamsSchema,
-          ...mutationSchema,
-          body: nameVersionSchema,
-          response: { 200: nodeSchema },
-        },
-      },
-      (request, reply) =>
-        mutate(db, {
-          request,
-          reply,
-          status: 200,
-          work: async (tx) => {
-            const { id: nodeId, binary: binaryName } = request.params;
-            await nodeById(tx, nodeId);
-            const { version, reason } = request.body;
-            const naming = { nodeId, binaryName, version, reason, actor: actorOf(request) };
-            if (!(await nameByOperator(tx, naming))) throw notFound('component', binaryName);
-            return nodeById(tx, nodeId);
-          },
-        }),
-    );
+    });
+    route(api, 'POST', '/nodes/:id/hold', {
+      scope: 'operate',
+      operationId: 'holdNode',
+      summary: 'Hold a node',
+      description:
+        'Stops rollouts from starting an upgrade on the node until the hold expires or is released. A new hold ' +
+        'replaces the previous one.',
+      ...ofNode,
+      body: holdNodeSchema,
+      handler: (request, reply) => keep(request, reply, (tx, id) => holdNode(tx, id, request.body, actorOf(request))),
+    });
+    route(api, 'POST', '/nodes/:id/pin', {
+      scope: 'operate',
+      operationId: 'pinNode',
+      summary: 'Pin a component to a version',
+      description:
+        'Stops rollouts from upgrading the component to any other version until the pin expires or is released. ' +
+        'The version defaults to the one that is running. `binary_name` is required if the node has several ' +
+        'components.',
+      ...ofNode,
+      body: pinNodeSchema,
+      handler: (request, reply) => keep(request, reply, (tx, id) => pinNode(tx, id, request.body, actorOf(request))),
+    });
+    route(api, 'POST', '/nodes/:id/release', {
+      scope: 'operate',
+      operationId: 'releaseNode',
+      summary: 'Release the holds and pins of a node',
+      description:
+        'Removes the node’s hold and all its pins, so that rollouts waiting for it can continue. Succeeds even ' +
+        'if there are none.',
+      ...ofNode,
+      body: controlRequestSchema,
+      handler: (request, reply) =>
+        keep(request, reply, (tx, id) => releaseNode(tx, id, request.body.reason, actorOf(request))),
+    });
+    route(api, 'POST', '/nodes/:id/components/:binary/version', {
+      scope: 'operate',
+      operationId: 'nameVersion',
+      summary: 'Record the running version of a component',
+      description:
+        'Records which version the component is running, for when no profile, manifest or earlier rollout has ' +
+        'its checksum. Nothing changes on the host. Fails with 404 if the agent has not reported this ' +
+        'component.',
+      tags,
+      params: nodeComponentParamsSchema,
+      ...mutationSchema,
+      body: nameVersionSchema,
+      response: { 200: nodeSchema },
+      handler: mutation(db, 200, async (tx, request) => {
+        const { id: nodeId, binary: binaryName } = request.params;
+        await nodeById(tx, nodeId);
+        const { version, reason } = request.body;
+        const naming = { nodeId, binaryName, version, reason, actor: actorOf(request) };
+        if (!(await nameByOperator(tx, naming))) throw notFound('component', binaryName);
+        return nodeById(tx, nodeId);
+      }),
+    });
   };
 }
 

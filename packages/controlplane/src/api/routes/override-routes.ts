@@ -5,8 +5,7 @@ import type { Database } from '../../db/database.ts';
 import { actorOf } from '../../http/actor.ts';
 import { mutate, mutationSchema } from '../../http/mutation.ts';
 import { notFound } from '../../http/problem-error.ts';
-import { needs } from '../../http/route-scope.ts';
-import { typedRoutes } from '../../http/typed-routes.ts';
+import { route } from '../../http/route.ts';
 import { overrideRule, overridesOf } from '../../rollouts/control/rule-overrides.ts';
 import { rolloutExists } from '../../rollouts/read/rollout-read-model.ts';
 import type { ChainLimits } from '../../rollouts/snapshot/load-rollout-snapshot.ts';
@@ -17,46 +16,35 @@ const tags = ['policies'];
 /** `GET|POST /rollouts/{id}/overrides`: rule overrides for one rollout. */
 export function overrideRoutes(db: Database, chains: ChainLimits): (api: FastifyInstance) => void {
   return (api) => {
-    const routes = typedRoutes(api);
-    routes.get(
-      '/rollouts/:id/overrides',
-      {
-        ...needs('read'),
-        schema: {
-          operationId: 'listRolloutOverrides',
-          summary: 'List the rule overrides of a rollout',
-          description:
-            'Returns every override of the rollout, including expired ones. `holding` lists the rules that ' +
-            'currently block the rollout and can be overridden.',
-          tags,
-          params: idParamsSchema,
-          response: { 200: rolloutOverridesSchema },
-        },
-      },
-      async ({ params: { id } }) => {
+    route(api, 'GET', '/rollouts/:id/overrides', {
+      scope: 'read',
+      operationId: 'listRolloutOverrides',
+      summary: 'List the rule overrides of a rollout',
+      description:
+        'Returns every override of the rollout, including expired ones. `holding` lists the rules that ' +
+        'currently block the rollout and can be overridden.',
+      tags,
+      params: idParamsSchema,
+      response: { 200: rolloutOverridesSchema },
+      handler: async ({ params: { id } }) => {
         if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
         return overridesOf(db, chains, id);
       },
-    );
-    routes.post(
-      '/rollouts/:id/overrides',
-      {
-        ...needs('override'),
-        schema: {
-          operationId: 'overrideRule',
-          summary: 'Override a rule for a rollout',
-          description:
-            'Exempts this rollout from one rule until the override expires. The rule must be blocking the rollout ' +
-            'now (`rule_holds_nothing` otherwise). If the rule requires two people, the override takes effect ' +
-            'only when a second person has sent it too.',
-          tags,
-          params: idParamsSchema,
-          ...mutationSchema,
-          body: overrideRequestSchema,
-          response: { 200: rolloutOverridesSchema, 201: rolloutOverridesSchema },
-        },
-      },
-      async (request, reply) => {
+    });
+    route(api, 'POST', '/rollouts/:id/overrides', {
+      scope: 'override',
+      operationId: 'overrideRule',
+      summary: 'Override a rule for a rollout',
+      description:
+        'Exempts this rollout from one rule until the override expires. The rule must be blocking the rollout ' +
+        'now (`rule_holds_nothing` otherwise). If the rule requires two people, the override takes effect ' +
+        'only when a second person has sent it too.',
+      tags,
+      params: idParamsSchema,
+      ...mutationSchema,
+      body: overrideRequestSchema,
+      response: { 200: rolloutOverridesSchema, 201: rolloutOverridesSchema },
+      handler: async (request, reply) => {
         const { id } = request.params;
         if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
         return mutate(db, {
@@ -71,6 +59,6 @@ export function overrideRoutes(db: Database, chains: ChainLimits): (api: Fastify
           },
         });
       },
-    );
+    });
   };
 }

@@ -7,8 +7,7 @@ import {
 import type { FastifyInstance } from 'fastify';
 import type { Database } from '../../db/database.ts';
 import { notFound } from '../../http/problem-error.ts';
-import { needs } from '../../http/route-scope.ts';
-import { typedRoutes } from '../../http/typed-routes.ts';
+import { route } from '../../http/route.ts';
 import { findRolloutMetrics } from '../../rollouts/read/rollout-metrics.ts';
 import { rolloutExists } from '../../rollouts/read/rollout-read-model.ts';
 import { findRolloutTimeline } from '../../rollouts/read/rollout-timeline.ts';
@@ -17,48 +16,37 @@ const tags = ['rollouts'];
 
 /** What happened to a rollout's nodes over time. */
 export function addHistoryRoutes(api: FastifyInstance, db: Database): void {
-  const routes = typedRoutes(api);
-  routes.get(
-    '/rollouts/:id/timeline',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getRolloutTimeline',
-        summary: 'Get the phases and downtime of each node',
-        description:
-          'Returns one page of the nodes that have started, each with the phases of its latest attempt, and the ' +
-          'median and longest downtime of the whole rollout.',
-        tags,
-        params: idParamsSchema,
-        querystring: rolloutTimelineQuerySchema,
-        response: { 200: rolloutTimelineSchema },
-      },
-    },
-    async ({ params: { id }, query }) => {
+  route(api, 'GET', '/rollouts/:id/timeline', {
+    scope: 'read',
+    operationId: 'getRolloutTimeline',
+    summary: 'Get the phases and downtime of each node',
+    description:
+      'Returns one page of the nodes that have started, each with the phases of its latest attempt, and the ' +
+      'median and longest downtime of the whole rollout.',
+    tags,
+    params: idParamsSchema,
+    querystring: rolloutTimelineQuerySchema,
+    response: { 200: rolloutTimelineSchema },
+    handler: async ({ params: { id }, query }) => {
       if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
       return findRolloutTimeline(db, id, query);
     },
-  );
-  routes.get(
-    '/rollouts/:id/metrics',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getRolloutMetrics',
-        summary: 'Get height and peers before and after the upgrade',
-        description:
-          'Returns the height and peers of the first batch beside those of the rest, from 10 minutes before the ' +
-          'first attempt to 10 minutes after the last. Values come from heartbeats, which are kept for a day by ' +
-          "default. Peers are known if the chain's health rules read a metric whose name ends in `peers` or " +
-          '`peer_count`.',
-        tags,
-        params: idParamsSchema,
-        response: { 200: rolloutMetricsSchema },
-      },
-    },
-    async ({ params: { id } }) => {
+  });
+  route(api, 'GET', '/rollouts/:id/metrics', {
+    scope: 'read',
+    operationId: 'getRolloutMetrics',
+    summary: 'Get height and peers before and after the upgrade',
+    description:
+      'Returns the height and peers of the first batch beside those of the rest, from 10 minutes before the ' +
+      'first attempt to 10 minutes after the last. Values come from heartbeats, which are kept for a day by ' +
+      "default. Peers are known if the chain's health rules read a metric whose name ends in `peers` or " +
+      '`peer_count`.',
+    tags,
+    params: idParamsSchema,
+    response: { 200: rolloutMetricsSchema },
+    handler: async ({ params: { id } }) => {
       if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
       return findRolloutMetrics(db, id, new Date());
     },
-  );
+  });
 }

@@ -25,8 +25,7 @@ import { actorOf, mayCreate } from '../../http/actor.ts';
 import { requireMatch } from '../../http/etag.ts';
 import { conditionalMutationSchema, mutate, mutationSchema } from '../../http/mutation.ts';
 import { notFound } from '../../http/problem-error.ts';
-import { needs } from '../../http/route-scope.ts';
-import { typedRoutes } from '../../http/typed-routes.ts';
+import { route } from '../../http/route.ts';
 import { planRollback } from '../../plans/rollback-plan.ts';
 import { planRollout } from '../../plans/rollout-plan.ts';
 import { type ControlCall, requestControl } from '../../rollouts/control/request-control.ts';
@@ -77,26 +76,20 @@ export function rolloutRoutes(parts: RolloutRouteParts): (api: FastifyInstance) 
 }
 
 function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteParts): void {
-  const routes = typedRoutes(api);
-  routes.post(
-    '/rollouts',
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: 'createRollout',
-        summary: 'Create a rollout',
-        description:
-          'Creates a pending rollout from a manifest (`upgrade_id`) or from the fields of the request. No node ' +
-          'changes until the rollout is started. A chain can have only one active rollout or group, but an armed ' +
-          'fork yields it to a rollout without a height, or to another release for the same fork. All ' +
-          'validation errors are returned together. With `dry_run`, returns the plan (200) and creates nothing.',
-        tags,
-        ...mutationSchema,
-        body: createRolloutSchema,
-        response: { 200: rolloutPlanSchema, 201: rolloutDetailSchema },
-      },
-    },
-    async (request, reply) => {
+  route(api, 'POST', '/rollouts', {
+    scope: 'admin',
+    operationId: 'createRollout',
+    summary: 'Create a rollout',
+    description:
+      'Creates a pending rollout from a manifest (`upgrade_id`) or from the fields of the request. No node ' +
+      'changes until the rollout is started. A chain can have only one active rollout or group, but an armed ' +
+      'fork yields it to a rollout without a height, or to another release for the same fork. All ' +
+      'validation errors are returned together. With `dry_run`, returns the plan (200) and creates nothing.',
+    tags,
+    ...mutationSchema,
+    body: createRolloutSchema,
+    response: { 200: rolloutPlanSchema, 201: rolloutDetailSchema },
+    handler: async (request, reply) => {
       if (request.query.dry_run) return planRollout(db, sources, request.body, { mayCreate: true });
       return mutate(db, {
         request,
@@ -108,203 +101,155 @@ function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteP
         },
       });
     },
-  );
-  routes.post(
-    '/rollouts/plan',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'planRollout',
-        summary: 'Preview a rollout',
-        description:
-          'Returns what a rollout would do: batches, skipped nodes, config diffs, a time estimate and warnings. ' +
-          'Nothing is changed. Broken rules are listed in `violations` and do not fail the request. Artifact ' +
-          'URLs that do not come from a manifest are probed only if the caller may create rollouts.',
-        tags,
-        body: createRolloutSchema,
-        response: { 200: rolloutPlanSchema },
-      },
-    },
-    (request) => planRollout(db, sources, request.body, { mayCreate: mayCreate(request) }),
-  );
+  });
+  route(api, 'POST', '/rollouts/plan', {
+    scope: 'read',
+    operationId: 'planRollout',
+    summary: 'Preview a rollout',
+    description:
+      'Returns what a rollout would do: batches, skipped nodes, config diffs, a time estimate and warnings. ' +
+      'Nothing is changed. Broken rules are listed in `violations` and do not fail the request. Artifact ' +
+      'URLs that do not come from a manifest are probed only if the caller may create rollouts.',
+    tags,
+    body: createRolloutSchema,
+    response: { 200: rolloutPlanSchema },
+    handler: (request) => planRollout(db, sources, request.body, { mayCreate: mayCreate(request) }),
+  });
 }
 
 function addReads(api: FastifyInstance, { db, reads }: RolloutRouteParts): void {
-  const routes = typedRoutes(api);
-  routes.get(
-    '/rollouts',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listRollouts',
-        summary: 'List rollouts',
-        description: 'Returns one page of rollouts, newest first, including those that are components of a group.',
-        tags,
-        querystring: rolloutListQuerySchema,
-        response: { 200: rolloutPageSchema },
-      },
-    },
-    ({ query }) => listRollouts(db, query),
-  );
-  routes.get(
-    '/rollouts/:id',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getRollout',
-        summary: 'Get a rollout',
-        description:
-          'Returns the rollout with its progress, the reasons it is waiting and the actions that are currently ' +
-          'allowed. Send the ETag as If-Match with an action to have it rejected if the status changed or ' +
-          'someone else acted in the meantime. Node progress does not change the ETag.',
-        tags,
-        params: idParamsSchema,
-        response: { 200: rolloutDetailSchema },
-      },
-    },
-    async ({ params }, reply) => {
+  route(api, 'GET', '/rollouts', {
+    scope: 'read',
+    operationId: 'listRollouts',
+    summary: 'List rollouts',
+    description: 'Returns one page of rollouts, newest first, including those that are components of a group.',
+    tags,
+    querystring: rolloutListQuerySchema,
+    response: { 200: rolloutPageSchema },
+    handler: ({ query }) => listRollouts(db, query),
+  });
+  route(api, 'GET', '/rollouts/:id', {
+    scope: 'read',
+    operationId: 'getRollout',
+    summary: 'Get a rollout',
+    description:
+      'Returns the rollout with its progress, the reasons it is waiting and the actions that are currently ' +
+      'allowed. Send the ETag as If-Match with an action to have it rejected if the status changed or ' +
+      'someone else acted in the meantime. Node progress does not change the ETag.',
+    tags,
+    params: idParamsSchema,
+    response: { 200: rolloutDetailSchema },
+    handler: async ({ params }, reply) => {
       const rollout = await rolloutById(db, reads, params.id);
       reply.header('etag', await rolloutEtag(db, params.id));
       return rollout;
     },
-  );
+  });
 }
 
 function addRollbackPlan(api: FastifyInstance, { db, sources }: RolloutRouteParts): void {
-  typedRoutes(api).get(
-    '/rollouts/:id/rollback-plan',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'planRollback',
-        summary: 'Preview the rollback of a rollout',
-        description:
-          'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
-          'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
-        tags,
-        params: idParamsSchema,
-        querystring: rollbackPlanQuerySchema,
-        response: { 200: rollbackPlanSchema },
-      },
-    },
-    async ({ params, query }) => {
+  route(api, 'GET', '/rollouts/:id/rollback-plan', {
+    scope: 'read',
+    operationId: 'planRollback',
+    summary: 'Preview the rollback of a rollout',
+    description:
+      'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
+      'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
+    tags,
+    params: idParamsSchema,
+    querystring: rollbackPlanQuerySchema,
+    response: { 200: rollbackPlanSchema },
+    handler: async ({ params, query }) => {
       await requireRollout(db, params.id);
       return planRollback(db, sources.targets.chains, { id: params.id }, query.keep_data);
     },
-  );
+  });
 }
 
 function addControls(api: FastifyInstance, parts: RolloutRouteParts): void {
-  const routes = typedRoutes(api);
   for (const [path, kind] of Object.entries(CONTROLS)) {
-    routes.post(
-      `/rollouts/:id/${path}`,
-      {
-        ...needs(path === 'force' ? 'admin' : 'operate'),
-        schema: {
-          operationId: `${path}Rollout`,
-          ...CONTROL_DESCRIPTIONS[path as keyof typeof CONTROLS],
-          tags,
-          params: idParamsSchema,
-          ...conditionalMutationSchema,
-          body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
-          response: { 200: rolloutDetailSchema },
-        },
-      },
-      (request, reply) =>
+    route(api, 'POST', `/rollouts/:id/${path}`, {
+      scope: path === 'force' ? 'admin' : 'operate',
+      operationId: `${path}Rollout`,
+      ...CONTROL_DESCRIPTIONS[path as keyof typeof CONTROLS],
+      tags,
+      params: idParamsSchema,
+      ...conditionalMutationSchema,
+      body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
+      response: { 200: rolloutDetailSchema },
+      handler: (request, reply) =>
         order(parts, request, reply, {
           rolloutId: request.params.id,
           kind,
           reason: request.body.reason,
           terms: request.body,
         }),
-    );
+    });
   }
 }
 
 function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
   const { db, reads } = parts;
-  const routes = typedRoutes(api);
-  routes.get(
-    '/rollouts/:id/nodes',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listRolloutNodes',
-        summary: 'List the nodes of a rollout',
-        description:
-          'Returns one page of nodes with their status, current step and reasons, ordered by batch and then by ' +
-          'name. Nodes skipped at the start have batch -1 and come last. The list is empty until the rollout ' +
-          'has started and selected its nodes.',
-        tags,
-        params: idParamsSchema,
-        querystring: rolloutNodeListQuerySchema,
-        response: { 200: rolloutNodePageSchema },
-      },
-    },
-    async ({ params, query }) => {
+  route(api, 'GET', '/rollouts/:id/nodes', {
+    scope: 'read',
+    operationId: 'listRolloutNodes',
+    summary: 'List the nodes of a rollout',
+    description:
+      'Returns one page of nodes with their status, current step and reasons, ordered by batch and then by ' +
+      'name. Nodes skipped at the start have batch -1 and come last. The list is empty until the rollout ' +
+      'has started and selected its nodes.',
+    tags,
+    params: idParamsSchema,
+    querystring: rolloutNodeListQuerySchema,
+    response: { 200: rolloutNodePageSchema },
+    handler: async ({ params, query }) => {
       await requireRollout(db, params.id);
       return listRolloutNodes(db, reads.chains, params.id, query);
     },
-  );
-  routes.get(
-    '/rollouts/:id/batches',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getRolloutBatches',
-        summary: 'Get the progress of each batch',
-        description:
-          'Returns node counts by status for the batches of a rollout, without listing the nodes. An item can ' +
-          'cover a range of consecutive batches.',
-        tags,
-        params: idParamsSchema,
-        response: { 200: rolloutBatchesSchema },
-      },
-    },
-    async ({ params }) => {
+  });
+  route(api, 'GET', '/rollouts/:id/batches', {
+    scope: 'read',
+    operationId: 'getRolloutBatches',
+    summary: 'Get the progress of each batch',
+    description:
+      'Returns node counts by status for the batches of a rollout, without listing the nodes. An item can ' +
+      'cover a range of consecutive batches.',
+    tags,
+    params: idParamsSchema,
+    response: { 200: rolloutBatchesSchema },
+    handler: async ({ params }) => {
       await requireRollout(db, params.id);
       return findRolloutBatches(db, params.id);
     },
-  );
-  routes.get(
-    '/rollouts/:id/nodes/:nodeId/logs',
-    {
-      ...needs('operate'),
-      schema: {
-        operationId: 'getRolloutNodeLogs',
-        summary: 'Get the log of a failed node',
-        description:
-          'Returns the last log lines that the agent collected when the upgrade failed on this node. If a local ' +
-          'config edit blocked the upgrade and the chain allows it, the diff comes first. This is not a live ' +
-          'log; `lines` is empty if nothing was collected.',
-        tags,
-        params: rolloutNodeParamsSchema,
-        response: { 200: rolloutNodeLogsSchema },
-      },
-    },
-    async ({ params }) => {
+  });
+  route(api, 'GET', '/rollouts/:id/nodes/:nodeId/logs', {
+    scope: 'operate',
+    operationId: 'getRolloutNodeLogs',
+    summary: 'Get the log of a failed node',
+    description:
+      'Returns the last log lines that the agent collected when the upgrade failed on this node. If a local ' +
+      'config edit blocked the upgrade and the chain allows it, the diff comes first. This is not a live ' +
+      'log; `lines` is empty if nothing was collected.',
+    tags,
+    params: rolloutNodeParamsSchema,
+    response: { 200: rolloutNodeLogsSchema },
+    handler: async ({ params }) => {
       const logs = await findRolloutNodeLogs(db, params.id, params.nodeId);
       if (!logs) throw notFound('rollout_node', params.nodeId);
       return logs;
     },
-  );
+  });
   for (const kind of ['retry', 'skip'] as const) {
-    routes.post(
-      `/rollouts/:id/nodes/:nodeId/${kind}`,
-      {
-        ...needs('operate'),
-        schema: {
-          operationId: `${kind}RolloutNode`,
-          ...CONTROL_DESCRIPTIONS[kind],
-          tags,
-          params: rolloutNodeParamsSchema,
-          ...conditionalMutationSchema,
-          body: kind === 'retry' ? rollbackRequestSchema : controlRequestSchema,
-          response: { 200: rolloutDetailSchema },
-        },
-      },
-      (request, reply) =>
+    route(api, 'POST', `/rollouts/:id/nodes/:nodeId/${kind}`, {
+      scope: 'operate',
+      operationId: `${kind}RolloutNode`,
+      ...CONTROL_DESCRIPTIONS[kind],
+      tags,
+      params: rolloutNodeParamsSchema,
+      ...conditionalMutationSchema,
+      body: kind === 'retry' ? rollbackRequestSchema : controlRequestSchema,
+      response: { 200: rolloutDetailSchema },
+      handler: (request, reply) =>
         order(parts, request, reply, {
           rolloutId: request.params.id,
           kind,
@@ -312,7 +257,7 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
           reason: request.body.reason,
           terms: request.body,
         }),
-    );
+    });
   }
 }
 

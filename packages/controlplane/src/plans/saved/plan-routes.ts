@@ -11,10 +11,9 @@ import { rolloutDetailSchema } from '@hoodcloud/contracts/http/rollout-views';
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../../db/database.ts';
 import { actorOf } from '../../http/actor.ts';
-import { mutate, mutationSchema } from '../../http/mutation.ts';
+import { mutate, mutation, mutationSchema } from '../../http/mutation.ts';
 import { notFound } from '../../http/problem-error.ts';
-import { needs } from '../../http/route-scope.ts';
-import { typedRoutes } from '../../http/typed-routes.ts';
+import { route } from '../../http/route.ts';
 import type { RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
 import { findRollout, type RolloutReadSources } from '../../rollouts/read/rollout-read-model.ts';
 import { makePlan, savePlan } from './save-plan.ts';
@@ -39,24 +38,19 @@ export function planRoutes(parts: PlanRouteParts): (api: FastifyInstance) => voi
 }
 
 function addSaving(api: FastifyInstance, { db, sources }: PlanRouteParts): void {
-  typedRoutes(api).post(
-    '/rollout-plans',
-    {
-      ...needs('admin'),
-      schema: {
-        operationId: 'saveRolloutPlan',
-        summary: 'Save a rollout plan',
-        description:
-          'Plans a rollout and stores the plan so that it can be reviewed and started before it expires. The ' +
-          'request must pass every rule for creating a rollout, except that another rollout may be active on ' +
-          'the chain. Saving a plan does not reserve the chain.',
-        tags,
-        ...mutationSchema,
-        body: saveRolloutPlanSchema,
-        response: { 200: savedPlanDetailSchema, 201: savedPlanDetailSchema },
-      },
-    },
-    async (request, reply) => {
+  route(api, 'POST', '/rollout-plans', {
+    scope: 'admin',
+    operationId: 'saveRolloutPlan',
+    summary: 'Save a rollout plan',
+    description:
+      'Plans a rollout and stores the plan so that it can be reviewed and started before it expires. The ' +
+      'request must pass every rule for creating a rollout, except that another rollout may be active on ' +
+      'the chain. Saving a plan does not reserve the chain.',
+    tags,
+    ...mutationSchema,
+    body: saveRolloutPlanSchema,
+    response: { 200: savedPlanDetailSchema, 201: savedPlanDetailSchema },
+    handler: async (request, reply) => {
       const made = await makePlan(db, sources, request.body.request);
       return mutate(db, {
         request,
@@ -65,79 +59,56 @@ function addSaving(api: FastifyInstance, { db, sources }: PlanRouteParts): void 
         work: async (tx) => planById(tx, sources, await savePlan(tx, request.body, made, actorOf(request))),
       });
     },
-  );
+  });
 }
 
 function addReads(api: FastifyInstance, { db, sources }: PlanRouteParts): void {
-  const routes = typedRoutes(api);
-  routes.get(
-    '/rollout-plans',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'listRolloutPlans',
-        summary: 'List saved plans',
-        description: 'Returns one page of saved plans, newest first, including started and expired ones.',
-        tags,
-        querystring: savedPlanListQuerySchema,
-        response: { 200: savedPlanPageSchema },
-      },
-    },
-    ({ query }) => listPlans(db, query),
-  );
-  routes.get(
-    '/rollout-plans/:id',
-    {
-      ...needs('read'),
-      schema: {
-        operationId: 'getRolloutPlan',
-        summary: 'Get a saved plan',
-        description:
-          'Returns the plan as it was saved. While its state is `saved`, `differences` lists what has changed ' +
-          'since; any difference prevents it from being started.',
-        tags,
-        params: idParamsSchema,
-        response: { 200: savedPlanDetailSchema },
-      },
-    },
-    ({ params }) => planById(db, sources, params.id),
-  );
+  route(api, 'GET', '/rollout-plans', {
+    scope: 'read',
+    operationId: 'listRolloutPlans',
+    summary: 'List saved plans',
+    description: 'Returns one page of saved plans, newest first, including started and expired ones.',
+    tags,
+    querystring: savedPlanListQuerySchema,
+    response: { 200: savedPlanPageSchema },
+    handler: ({ query }) => listPlans(db, query),
+  });
+  route(api, 'GET', '/rollout-plans/:id', {
+    scope: 'read',
+    operationId: 'getRolloutPlan',
+    summary: 'Get a saved plan',
+    description:
+      'Returns the plan as it was saved. While its state is `saved`, `differences` lists what has changed ' +
+      'since; any difference prevents it from being started.',
+    tags,
+    params: idParamsSchema,
+    response: { 200: savedPlanDetailSchema },
+    handler: ({ params }) => planById(db, sources, params.id),
+  });
 }
 
 function addStart(api: FastifyInstance, { db, sources, reads }: PlanRouteParts): void {
-  typedRoutes(api).post(
-    '/rollout-plans/:id/start',
-    {
-      // Starting a plan creates a rollout, which requires admin.
-      ...needs('admin'),
-      schema: {
-        operationId: 'startRolloutPlan',
-        summary: 'Start a saved plan',
-        description:
-          'Creates the planned rollout and starts it, for exactly the nodes in the plan. Rejected if the plan ' +
-          'has expired (`plan_expired`), was already started (`plan_started`) or no longer matches the nodes, ' +
-          'manifest or configs (`plan_changed`), or if another rollout or group is active on the chain.',
-        tags,
-        params: idParamsSchema,
-        ...mutationSchema,
-        body: controlRequestSchema,
-        response: { 200: rolloutDetailSchema, 201: rolloutDetailSchema },
-      },
-    },
-    (request, reply) =>
-      mutate(db, {
-        request,
-        reply,
-        status: 201,
-        work: async (tx) => {
-          const order = { planId: request.params.id, actor: actorOf(request), reason: request.body.reason };
-          const rolloutId = await startPlan(tx, sources, order);
-          const rollout = await findRollout(tx, reads, rolloutId);
-          if (!rollout) throw notFound('rollout', rolloutId);
-          return rollout;
-        },
-      }),
-  );
+  route(api, 'POST', '/rollout-plans/:id/start', {
+    scope: 'admin',
+    operationId: 'startRolloutPlan',
+    summary: 'Start a saved plan',
+    description:
+      'Creates the planned rollout and starts it, for exactly the nodes in the plan. Rejected if the plan ' +
+      'has expired (`plan_expired`), was already started (`plan_started`) or no longer matches the nodes, ' +
+      'manifest or configs (`plan_changed`), or if another rollout or group is active on the chain.',
+    tags,
+    params: idParamsSchema,
+    ...mutationSchema,
+    body: controlRequestSchema,
+    response: { 200: rolloutDetailSchema, 201: rolloutDetailSchema },
+    handler: mutation(db, 201, async (tx, request) => {
+      const order = { planId: request.params.id, actor: actorOf(request), reason: request.body.reason };
+      const rolloutId = await startPlan(tx, sources, order);
+      const rollout = await findRollout(tx, reads, rolloutId);
+      if (!rollout) throw notFound('rollout', rolloutId);
+      return rollout;
+    }),
+  });
 }
 
 async function planById(db: Db, sources: RolloutSources, id: string): Promise<SavedPlanDetail> {
