@@ -108,3 +108,17 @@ it("holds a project's file to its pinned key in upgrade --url and in import --ve
   const imported = await rig.hoodctl(['import', 'github-release', '--release-json', file, '--verify', ...names]);
   expect(imported.err).toMatch(new RegExp(`${unknownKey}.*\\(signature_unchecked\\)`));
 });
+
+it('downgrades only to a version that was named, never to "latest"', async () => {
+  const chain = await rig.chain();
+  rig.github.release(`o/${chain}`, { tag: 'v0.9.0', assets: { 'cometbft-linux-amd64': elf(chain) } });
+  const upgrade = (version: string) => rig.hoodctl(['upgrade', chain, version, '--yes', '--no-watch']);
+  const { code, out, err } = await upgrade('latest');
+  expect([code, out + err]).toEqual([1, expect.stringContaining('v0.9.0, is older than what some nodes run')]);
+  expect(await upgrade('v0.9.0')).toMatchObject({ code: 0 });
+});
+
+it.each(['1.0', 'v1.0.0'])('sees that nodes run %s of a project that publishes two numbers', async (version) => {
+  const chain = await rig.chain({ binary: { releases: { versions: { two_numbers_from: 1 } } } });
+  expect((await rig.hoodctl(['upgrade', chain, version])).out).toContain('Nothing to do');
+});

@@ -1,4 +1,4 @@
-import type { PresetName } from '@hoodcloud/contracts/presets/presets';
+import { type PresetFacts, readPresetFacts } from '../../tools/generate/client-facts.ts';
 
 /** The height in every answer. */
 export const HEIGHT = 4096;
@@ -73,59 +73,6 @@ export const bitcoin = ({ syncing, peers }: NodeState, more: object = {}): Answe
   getblockcount: HEIGHT,
 });
 
-/** Without peers, its header requests fail. */
-const celestia = ({ syncing, peers }: NodeState): Answers => ({
-  'header.SyncState': {
-    id: 7,
-    height: HEIGHT,
-    from_height: 1,
-    to_height: syncing ? 9000 : HEIGHT - 20,
-    ...(peers === 0 && { error: 'context deadline exceeded' }),
-  },
-});
-
-/** Its peer is L1. */
-const opNode = ({ syncing, peers }: NodeState): Answers => ({
-  optimism_syncStatus: {
-    head_l1: peers === 0 ? { number: 0, timestamp: 0 } : { number: 21_000_000, timestamp: 1_730_000_000 },
-    unsafe_l2: { number: HEIGHT, timestamp: syncing ? 1_729_990_000 : 1_730_000_008 },
-  },
-});
-
-const polkadot = ({ syncing, peers }: NodeState): Answers => ({
-  system_health: { peers, isSyncing: syncing, shouldHavePeers: true },
-  chain_getHeader: { number: HEX, digest: { logs: [] } },
-});
-
-/** Without peers, it cannot tell how far it is behind. */
-const agave = ({ syncing, peers }: NodeState): Answers => ({
-  getSlot: HEIGHT,
-  getHealth: syncing || peers === 0 ? rpcError(-32005, { numSlotsBehind: peers === 0 ? null : 420 }) : 'ok',
-});
-
-const avalanche = ({ syncing, peers }: NodeState): Answers => {
-  const healthy = !syncing && peers > 0;
-  const C = { message: { engine: { consensus: { lastAcceptedHeight: HEIGHT }, vm: null } } };
-  const checks = { C, network: { message: { connectedPeers: peers } } };
-  return {
-    '/ext/health': new Raw(healthy ? 200 : 503, { checks, healthy }),
-    '/ext/health/readiness': new Raw(syncing ? 503 : 200, { checks: {}, healthy: !syncing }),
-  };
-};
-
-const near = ({ syncing, peers }: NodeState): Answers => ({
-  status: { chain_id: 'mainnet', sync_info: { latest_block_height: HEIGHT, syncing } },
-  network_info: { active_peers: [], num_active_peers: peers, peer_max_count: 40 },
-});
-
-const sui = ({ syncing, peers }: NodeState): Answers => ({
-  '/metrics': `# TYPE sui_network_peers gauge
-sui_network_peers ${peers}
-highest_known_checkpoint ${HEIGHT + (syncing ? 5000 : 3)}
-last_executed_checkpoint ${HEIGHT}
-`,
-});
-
 export const monero = ({ syncing, peers }: NodeState, more: object = {}): Answers => ({
   '/get_info': {
     busy_syncing: syncing,
@@ -142,44 +89,21 @@ export const monero = ({ syncing, peers }: NodeState, more: object = {}): Answer
   },
 });
 
-const cardano = ({ syncing, peers }: NodeState): Answers => ({
-  '/metrics': `cardano_node_metrics_blockNum_int ${HEIGHT}
-cardano_node_metrics_peerSelection_Hot_int ${peers}
-${syncing ? '' : 'cardano_node_metrics_blockfetchclient_blockdelay_real 0.41'}
-`,
-});
+const SHARED_APIS = { comet, execution, beacon, bitcoin, monero };
 
-/** Answers written in the shape that each client documents. Null: the preset reads nothing. */
-export const DOCUMENTED: Record<PresetName, ((state: NodeState) => Answers) | null> = {
-  'cosmos-sdk': comet,
-  cometbft: comet,
-  gaia: comet,
-  osmosis: comet,
-  'celestia-app': comet,
-  'celestia-node': celestia,
-  geth: execution,
-  nethermind: execution,
-  besu: execution,
-  reth: execution,
-  erigon: execution,
-  lighthouse: beacon,
-  prysm: beacon,
-  'prysm-validator': null,
-  'lodestar-validator': null,
-  'teku-validator': null,
-  'lighthouse-validator': null,
-  teku: beacon,
-  nimbus: beacon,
-  'nimbus-validator': null,
-  lodestar: beacon,
-  'op-node': opNode,
-  'bitcoin-core': bitcoin,
-  'litecoin-core': bitcoin,
-  polkadot,
-  agave,
-  avalanchego: avalanche,
-  near,
-  sui,
-  monero,
-  'cardano-node': cardano,
-};
+function answersOf({ preset, facts: { answers } }: PresetFacts): ((state: NodeState) => Answers) | null {
+  if (preset.health.height_metric === undefined) return null;
+  if (typeof answers === 'string') return SHARED_APIS[answers];
+  return ({ syncing, peers }) => {
+    const entries = Object.entries(answers[syncing ? 'syncing' : peers === 0 ? 'isolated' : 'healthy']);
+    return Object.fromEntries(
+      entries.map(([request, answer]) => {
+        const { http_status: status, body } = Object(answer);
+        return [request, status === undefined ? answer : new Raw(status, body)];
+      }),
+    );
+  };
+}
+
+/** By preset, the answers that its client's facts.yaml gives. Null: the preset reads nothing. */
+export const DOCUMENTED = Object.fromEntries((await readPresetFacts()).map((one) => [one.name, answersOf(one)]));

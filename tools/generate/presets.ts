@@ -1,6 +1,7 @@
 /** Writes docs/reference/presets.md from the built-in presets. */
 import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import { PRESETS } from '@hoodcloud/contracts/presets/presets';
+import { readPresetFacts } from './client-facts.ts';
 import { code, generatedBy, table, writePage } from './markdown.ts';
 
 const presets: [string, Preset][] = Object.entries(PRESETS);
@@ -31,18 +32,29 @@ writePage('reference/presets.md', [
   generatedBy('presets', 'packages/contracts/src/presets'),
   `A profile [extends](../tutorials/add-a-chain.md) a preset. \`hoodctl preset show geth\` prints one in full. Endpoints are those of
 agent.yaml, where \`metrics\` is \`metrics_url\`.`,
-  `The last column names the real clients that the health probes were run against. The other presets, and all release locations, rest on
-documentation and source code.`,
   `Only a pinned key verifies a release without your help. For the others, see [keys of presets](../guides/downloads.md#keys-of-presets).`,
   table(
-    ['Preset', 'Binary', 'Endpoints', 'Releases', 'Signature', 'Run against'],
+    ['Preset', 'Binary', 'Endpoints', 'Releases', 'Signature'],
     presets.map(([name, preset]) => [
       code(name),
       preset.binary === undefined ? 'any' : code(preset.binary),
       endpointsOf(preset),
       downloadsOf(preset),
       signatureOf(preset),
-      preset.tested_with.join(', '),
+    ]),
+  ),
+  '## What was run and what was read',
+  `"Run against" names the real clients that tests run with the preset. A preset without one rests on documentation and source code, so try it
+on one node first. No test downloads a release from its project: tags and file names were read from the source in the third column. Where that
+source is old, or is not the project's own, today's releases may differ. To correct or add a preset, see [add a client](../guides/add-a-client.md).`,
+  table(
+    ['Preset', 'Run against', 'Releases read from', 'Read on', 'Latest release there'],
+    (await readPresetFacts()).map(({ name, preset, facts: { read, latest } }) => [
+      code(name),
+      preset.tested_with.join(', ') || 'not run',
+      read?.source ?? 'not read',
+      read?.on ?? '',
+      latest === undefined ? '' : code(latest),
     ]),
   ),
   '## Hazards',

@@ -84,7 +84,7 @@ function guardedFetch(send: typeof fetch, allowHttp: boolean): typeof fetch {
 
 const NEXT: Readonly<Record<ReleaseErrorCode, string>> = {
   unreachable: 'try again, or name another place with --url or --mirror',
-  rate_limited: 'set GITHUB_TOKEN, or try again later',
+  rate_limited: 'for GitHub, set GITHUB_TOKEN, or try again later',
   unauthorized: 'check GITHUB_TOKEN; for an image, pass its digest with --image',
   not_found: 'check the version, or name the release with --url or --image',
   bad_response: 'check the address, or name the release with --url or --image',

@@ -5,7 +5,6 @@ import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { latestVersion } from '@hoodcloud/contracts/releases/release-location';
 import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
-import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
@@ -22,7 +21,7 @@ import { watchRollout } from '../watch/watch-rollout.ts';
 import { calendarFork } from './calendar-fork.ts';
 import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
 import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
-import { findTarget, someNames, typesBehind } from './upgrade-target.ts';
+import { findTarget, isSameRelease, runningVersions, someNames, typesBehind } from './upgrade-target.ts';
 
 /** `hoodctl upgrade CHAIN VERSION`. Each step first looks for what an earlier run left, so it can be repeated. */
 export async function runUpgrade(
@@ -39,8 +38,9 @@ export async function runUpgrade(
   const target = await findTarget(io, api, chain, flags);
   const access = releaseAccess(io, target.settings.releases, flags);
   try {
-    const version = typed === 'latest' ? await latestVersion(access.github, access.source) : typed;
-    const asked = { io, api, access, target, version, flags };
+    const version =
+      typed === 'latest' ? await latestVersion(access.github, access.source, runningVersions(target)) : typed;
+    const asked = { io, api, access, target, version, flags, isLatest: typed === 'latest' };
     const fork = await calendarFork(asked);
     // A plan that the calendar has selects a fork, and says nothing about the release that a manifest could contradict.
     const { forkPlan: _, ...others } = flags;
@@ -78,7 +78,7 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
     active?.direction === 'upgrade' &&
     active.binary_name === target.binary &&
     typesBehind(target, version).every((type) => hasNodeType(nodeTypesOf(active), type)) &&
-    bareVersion(active.target_version) === bareVersion(version);
+    isSameRelease(target, active.target_version, version);
   const height = flags.forkHeight ?? flags.haltHeight ?? flags.atHeight ?? upgrade.fork?.height;
   if (isThis && upgrade.fork && active.start_at_height === null) {
     throw new CliError(`Rollout ${id} installs ${version} without waiting for its fork. No node is armed.`, {
@@ -139,6 +139,11 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
   if (saved instanceof ApiError) {
     if (plan.violations.length === 0) throw saved;
     return end(upgrade, { exitCode: EXIT.failed, sentence: 'Not started.', next: 'hoodctl upgrade --help' });
+  }
+  if (upgrade.isLatest && plan.downgrades?.length) {
+    const sentence = `Not started: the latest release, ${upgrade.version}, is older than what some nodes run.`;
+    const next = `to install it anyway, repeat the command with ${upgrade.version} instead of "latest"`;
+    return end(upgrade, { exitCode: EXIT.failed, sentence, next });
   }
   const when = plan.fork === undefined ? '' : ` at height ${plan.fork.height}`;
   const question = `${plan.downgrades ? 'Downgrade' : 'Upgrade'} ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}${when}?`;

@@ -14,7 +14,7 @@ import type { SourceAccess } from '../imports/release-access.ts';
 import type { CalendarFork } from './calendar-fork.ts';
 import { upgradeIdOf, upgradeManifest } from './manifest-text.ts';
 import { describesRelease, type UpgradeFlags } from './upgrade-flags.ts';
-import { typesBehind, type UpgradeTarget } from './upgrade-target.ts';
+import { isSameRelease, typesBehind, type UpgradeTarget } from './upgrade-target.ts';
 
 /** One run of `hoodctl upgrade`. */
 export interface Upgrade {
@@ -23,6 +23,8 @@ export interface Upgrade {
   readonly access: SourceAccess;
   readonly target: UpgradeTarget;
   readonly version: string;
+  /** The operator asked for `latest`, and so has not chosen this version. */
+  readonly isLatest?: boolean;
   readonly flags: UpgradeFlags;
   /** The fork that the calendar supplies, where the flags give none. */
   readonly fork?: CalendarFork | null;
@@ -78,7 +80,7 @@ async function matchingManifests({ api, target, version }: Upgrade): Promise<Man
     // One that cannot be read may still be meant for this version, with hooks or a fork that must not be lost.
     upgrade === null
       ? bareVersion(upgrade_id) === bareVersion(version) || upgrade_id === upgradeIdOf(target, version)
-      : upgrade.binary_name === target.binary && bareVersion(upgrade.target_version) === bareVersion(version),
+      : upgrade.binary_name === target.binary && isSameRelease(target, upgrade.target_version, version),
   );
   const ofType = (type: string): ManifestView[] => ofVersion.filter(({ upgrade }) => upgrade?.node_type === type);
   // A fork goes to all types at once with the validators' manifest. Any other release goes to the next type.

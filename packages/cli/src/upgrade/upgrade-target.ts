@@ -6,7 +6,8 @@ import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manif
 import { inUpgradeOrder } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { ArtifactTaker } from '@hoodcloud/domain/release/artifact-kind';
-import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
+import { versionKey } from '@hoodcloud/domain/release/find/version-scheme';
+
 import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
@@ -150,10 +151,16 @@ export function runningVersions({ nodes, binary }: UpgradeTarget): (string | nul
 }
 
 /** The node types on which some node does not run the version yet. */
-export function typesBehind({ nodes, nodeTypes, binary }: UpgradeTarget, version: string): string[] {
+export function typesBehind(target: UpgradeTarget, version: string): string[] {
+  const { nodes, nodeTypes, binary } = target;
   const behind = nodes.filter(({ components }) => {
     const component = components.find(({ binary_name }) => binary_name === binary);
-    return component?.drift !== null || bareVersion(component.binary_version ?? '') !== bareVersion(version);
+    return component?.drift !== null || !isSameRelease(target, component.binary_version ?? '', version);
   });
   return nodeTypes.filter((type) => behind.some(({ node_type }) => node_type === type));
+}
+
+/** Whether two versions are spellings of one release of the target's client. */
+export function isSameRelease({ settings }: UpgradeTarget, one: string, other: string): boolean {
+  return versionKey(one, settings.releases.versions) === versionKey(other, settings.releases.versions);
 }

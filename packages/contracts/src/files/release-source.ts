@@ -28,14 +28,42 @@ const signatureSourceSchema = z.strictObject({
   key_url: z.url().max(500).optional().describe('Where the project publishes its key.'),
 });
 
+const repositorySchema = z.string().regex(/^[\w.-]+\/[\w.-]+$/, 'must be a repository such as cosmos/gaia');
+const wordSchema = z.string().regex(/^[a-z][a-z0-9]{0,39}$/, 'must be a word in lower case');
+
+const versionSchemeSchema = z.strictObject({
+  listed_in: repositorySchema
+    .optional()
+    .describe('The GitHub repository in which `latest` is looked up, if `github` is not set.'),
+  retired: z
+    .array(z.string().regex(/^\d{1,15}(\.\d{1,15})?$/, 'must be the first numbers of a version, such as "1.0"'))
+    .max(64)
+    .optional()
+    .describe('Release lines that the project has given up, such as `"1.0"`. They are never `latest`.'),
+  names: z
+    .record(wordSchema, z.string().regex(/^\d{1,15}\.\d{1,15}$/, 'must be two numbers, such as "1.21"'))
+    .optional()
+    .describe('The numbers that nodes report for each named release line, such as `stable2512: "1.21"`.'),
+  networks: z
+    .array(wordSchema)
+    .max(64)
+    .optional()
+    .describe('The suffixes of networks that have their own releases, such as `mocha`.'),
+  two_numbers_from: z
+    .number()
+    .int()
+    .min(0)
+    .optional()
+    .describe('The major version from which releases have two numbers, although nodes report three.'),
+});
+
 /** Where a component's releases are published, and what they contain. */
 export const releaseSourceSchema = z.strictObject({
-  github: z
-    .string()
-    .regex(/^[\w.-]+\/[\w.-]+$/, 'must be a repository such as cosmos/gaia')
+  github: repositorySchema
     .optional()
     .describe('The repository, as `owner/name`. Files are its release assets, unless `base_url` is set.'),
   tag: template.optional().describe('The tag of a release. Default: `v{version}`.'),
+  versions: versionSchemeSchema.optional().describe('How the project numbers its releases.'),
   base_url: template.optional().describe('The URL of the directory that holds the files, without a final `/`.'),
   assets: assetsSchema
     .optional()

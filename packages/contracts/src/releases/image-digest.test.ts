@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { pinImage } from './image-digest.ts';
 
 const platform = (architecture: string) => ({ platform: { os: 'linux', architecture } });
@@ -10,13 +10,22 @@ const INDEX = JSON.stringify({ schemaVersion: 2, manifests: [platform('amd64'), 
 const DIGEST = `sha256:${createHash('sha256').update(INDEX).digest('hex')}`;
 
 let registry: string;
+let failing: { path: string; status: number } | undefined;
+const requests: string[] = [];
+beforeEach(() => {
+  failing = undefined;
+  requests.length = 0;
+});
 // Like Docker Hub, it wants a token even for public images.
-const server = createServer(({ url = '', headers }, response) => {
-  if (url.startsWith('/token')) {
+const server = createServer(({ url = '', method, headers }, response) => {
+  requests.push(`${method} ${url}`);
+  if (failing && url.startsWith(failing.path)) response.writeHead(failing.status, { 'retry-after': '3600' }).end();
+  else if (url.startsWith('/token')) {
     response.end(JSON.stringify({ token: url.endsWith('scope=repository%3Aorg%2Fnode%3Apull') ? 'pull' : 'none' }));
   } else if (headers.authorization !== 'Bearer pull') {
     response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${registry}/token",service="test"` }).end();
-  } else if (url === '/v2/org/node/manifests/v2' && headers.accept?.includes('image.index')) response.end(INDEX);
+  } else if (url === '/v2/org/node/manifests/v2' && headers.accept?.includes('image.index'))
+    response.writeHead(200, { 'docker-content-digest': DIGEST }).end(INDEX);
   else response.writeHead(404).end();
 });
 beforeAll(async () => {
@@ -25,8 +34,9 @@ beforeAll(async () => {
 });
 afterAll(() => void server.close().closeAllConnections());
 
-const pin = (image: string) =>
-  pinImage({ fetch, signal: new AbortController().signal }, `${registry}/${image}`, {
+const newNetwork = () => ({ fetch, signal: new AbortController().signal });
+const pin = (image: string, network = newNetwork()) =>
+  pinImage(network, `${registry}/${image}`, {
     defaultTag: 'v2',
     plainHttp: true,
   });
@@ -46,4 +56,27 @@ it.each([
   ['org/node@sha256:12', 'is not an image'],
 ])('refuses %s', async (image, message) => {
   await expect(pin(image)).rejects.toThrow(message);
+});
+
+it.each(['org/node:v2', 'org/node:v3'])('polls %s without a further pull', async (image) => {
+  const network = newNetwork();
+  const first = await pin(image, network).catch(String);
+  requests.length = 0;
+  expect(await pin(image, network).catch(String)).toEqual(first);
+  expect(requests.map((one) => one.slice(0, 8))).toEqual(['HEAD /v2', 'GET /tok', 'HEAD /v2']);
+});
+
+it.each(['/v2', '/token'])('says until when %s is rate limited, and waits', async (path) => {
+  failing = { path, status: 429 };
+  const network = newNetwork();
+  const { retryAt } = await pin('org/node', network).catch((error) => error);
+  expect(retryAt).toBeGreaterThan(Date.now() + 3_000_000);
+  requests.length = 0;
+  await expect(pin('org/node:v3', network)).rejects.toThrow('rate limited until');
+  expect(requests).toEqual([]);
+});
+
+it.each(['/v2', '/token'])('does not take an outage of %s for a private image', async (path) => {
+  failing = { path, status: 503 };
+  await expect(pin('org/node')).rejects.toMatchObject({ code: 'unreachable' });
 });

@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
+import { rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
 import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
+import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import { z } from 'zod';
 import { ReleaseError } from './release-error.ts';
 import { fetchSmall, jsonOf, type ReleaseNetwork, type SmallResponse } from './release-http.ts';
@@ -29,6 +31,25 @@ const manifestSchema = z.object({
     .optional(),
 });
 
+/** What a process that polls has learned from registries. */
+interface RegistryMemory {
+  /** By manifest URL; null if the image was not there. */
+  readonly images: Map<string, PinnedImage | null>;
+  /** By host, in epoch milliseconds. */
+  readonly limitedUntil: Map<string, number>;
+}
+
+const MAX_REMEMBERED = 500;
+const DEFAULT_WAIT_MS = 60_000;
+const memories = new WeakMap<ReleaseNetwork, RegistryMemory>();
+
+function memoryOf(network: ReleaseNetwork): RegistryMemory {
+  const memory = memories.get(network) ?? { images: new Map(), limitedUntil: new Map() };
+  if (memory.images.size > MAX_REMEMBERED) memory.images.clear();
+  memories.set(network, memory);
+  return memory;
+}
+
 /**
  * Resolves an image's tag to a digest, anonymously, by the OCI distribution API. A reference that has a digest is
  * returned without a request.
@@ -47,10 +68,23 @@ export async function pinImage(
   if (given !== undefined) return { reference: `${name}@${given}`, digest: given, platforms: null };
   const { registry, repository } = locate(name);
   const url = `${plainHttp ? 'http' : 'https'}://${registry}/v2/${repository}/manifests/${encodeURIComponent(tag)}`;
-  let response = await fetchSmall(network, url, { accept: MANIFEST_TYPES });
-  const token = response.status === 401 ? await anonymousToken(network, response, repository) : null;
-  if (token !== null)
-    response = await fetchSmall(network, url, { accept: MANIFEST_TYPES, authorization: `Bearer ${token}` });
+  const { images } = memoryOf(network);
+  const known = images.get(url);
+  const headers: Record<string, string> = { accept: MANIFEST_TYPES };
+  const read = async (method: 'GET' | 'HEAD'): Promise<SmallResponse> => {
+    const first = await askRegistry(network, url, headers, method);
+    const token = first.status === 401 ? await anonymousToken(network, first, repository) : null;
+    if (token === null) return first;
+    headers.authorization = `Bearer ${token}`;
+    return askRegistry(network, url, headers, method);
+  };
+  // Docker Hub counts a GET as a pull, but not a HEAD.
+  const head = known === undefined ? null : await read('HEAD');
+  if (known && head?.status === 200 && head.headers.get('docker-content-digest') === known.digest) {
+    return { ...known, reference: `${name}@${known.digest}` };
+  }
+  const response = head?.status === 404 ? head : await read('GET');
+  images.set(url, null);
   if (response.status === 404) throw new ReleaseError('not_found', `${registry} has no image ${repository}:${tag}.`);
   if (response.status === 401 || response.status === 403) {
     const message = `${name} is private or does not exist. Name a private image by its digest: ${name}@sha256:DIGEST.`;
@@ -64,7 +98,32 @@ export async function pinImage(
   const platforms = manifest.data.manifests?.flatMap(({ platform }) =>
     platform ? [`${platform.os}/${platform.architecture}`] : [],
   );
-  return { reference: `${name}@${digest}`, digest, platforms: platforms ?? null };
+  const pinned = { reference: `${name}@${digest}`, digest, platforms: platforms ?? null };
+  images.set(url, pinned);
+  return pinned;
+}
+
+/** Asks a registry or its token service, unless it has said to wait. @throws ReleaseError */
+async function askRegistry(
+  network: ReleaseNetwork,
+  url: string,
+  headers: Readonly<Record<string, string>> = {},
+  method: 'GET' | 'HEAD' = 'GET',
+): Promise<SmallResponse> {
+  const { limitedUntil } = memoryOf(network);
+  const { host } = new URL(url);
+  let retryAt = limitedUntil.get(host) ?? 0;
+  if (retryAt <= Date.now()) {
+    const response = await fetchSmall(network, url, headers, method);
+    if (response.status >= 500)
+      throw new ReleaseError('unreachable', `${host} is unreachable: it returned HTTP ${response.status}.`);
+    if (response.status !== 429) return response;
+    retryAt = Date.now() + (rateLimitOf((name) => response.headers.get(name), Date.now())?.waitMs || DEFAULT_WAIT_MS);
+    limitedUntil.set(host, retryAt);
+  }
+  throw new ReleaseError('rate_limited', `Requests to ${host} are rate limited until ${isoTime(retryAt)}.`, {
+    retryAt,
+  });
 }
 
 /** As in Docker, the first part of a name is a registry only if it looks like a host. */
@@ -88,6 +147,6 @@ async function anonymousToken(
   const url = new URL(realm);
   if (service !== undefined) url.searchParams.set('service', service);
   url.searchParams.set('scope', `repository:${repository}:pull`);
-  const granted = asRecord(jsonOf(await fetchSmall(network, url.href)));
+  const granted = asRecord(jsonOf(await askRegistry(network, url.href)));
   return asText(granted?.token) ?? asText(granted?.access_token);
 }

@@ -28,10 +28,11 @@ export async function fetchSmall(
   network: ReleaseNetwork,
   url: string,
   headers: Readonly<Record<string, string>> = {},
+  method: 'GET' | 'HEAD' = 'GET',
 ): Promise<SmallResponse> {
   const signal = AbortSignal.any([network.signal, timeoutSignal(TIMEOUT_MS)]);
   try {
-    const response = await network.fetch(url, { headers, signal });
+    const response = await network.fetch(url, { method, headers, signal });
     const chunks: Uint8Array[] = [];
     let bytes = 0;
     for await (const chunk of response.body ?? []) {

@@ -1,4 +1,4 @@
-import { latestRelease } from '@hoodcloud/domain/release/find/latest-release';
+import { latestRelease, networkOf } from '@hoodcloud/domain/release/find/latest-release';
 import {
   DEFAULT_TAG,
   fillTemplate,
@@ -6,6 +6,7 @@ import {
   typedVersion,
 } from '@hoodcloud/domain/release/find/name-template';
 import type { PublishedRelease } from '@hoodcloud/domain/release/find/published-release';
+import { publishedVersion } from '@hoodcloud/domain/release/find/version-scheme';
 import type { ReleaseSource } from '../files/release-source.ts';
 import type { GithubReleases } from './github-releases.ts';
 import { ReleaseError } from './release-error.ts';
@@ -40,7 +41,7 @@ export function versionValues({ source, version: typed, published }: VersionQues
   tag: string;
 } {
   const template = source.tag ?? DEFAULT_TAG;
-  const version = typedVersion(template, typed);
+  const version = publishedVersion(typedVersion(template, typed), source.versions);
   return { version, tag: published?.tag ?? fillTemplate(template, { version }) };
 }
 
@@ -55,7 +56,9 @@ export async function locateRelease(
   let values: TemplateValues = { version, tag: usualTag };
   let attached: ReleaseLocation | undefined;
   if (repository !== undefined) {
-    const tags = [usualTag, question.version, version];
+    // A project that names its releases may have numbered them before, as in polkadot-v1.14.1.
+    const numbered = question.source.versions?.names ? [usualTag.replace(version, `v${version}`)] : [];
+    const tags = [usualTag, ...numbered, question.version, version];
     let published = question.published ?? null;
     for (const tag of new Set(tags)) published ??= await github.byTag(repository, tag);
     if (published === null && (baseUrl === undefined || needsCommit))
@@ -158,15 +161,27 @@ async function whyNoRelease(
 }
 
 /**
- * The highest stable version among a repository's newest 300 releases.
+ * The current stable version among a repository's newest 300 releases.
+ * @param running the versions of the nodes, which tell whose network's releases they follow
  * @throws ReleaseError
  */
-export async function latestVersion(github: GithubReleases, source: ReleaseSource): Promise<string> {
-  const { github: repository, tag: template = DEFAULT_TAG } = source;
+export async function latestVersion(
+  github: GithubReleases,
+  source: ReleaseSource,
+  running: readonly (string | null)[] = [],
+): Promise<string> {
+  const { versions: scheme, github: repository = scheme?.listed_in, tag: template = DEFAULT_TAG } = source;
   if (repository === undefined) {
     throw new ReleaseError('not_found', 'The latest version is known only for releases on GitHub: name the version.');
   }
-  const latest = latestRelease(await newestReleases(github, repository, 3), template);
+  const known = running.filter((one) => one !== null);
+  if (new Set(known.map((one) => networkOf(one, scheme))).size > 1) {
+    throw new ReleaseError(
+      'not_found',
+      `The nodes run releases of different networks (${known.join(', ')}): name the version.`,
+    );
+  }
+  const latest = latestRelease(await newestReleases(github, repository, 3), template, scheme, known[0]);
   if (latest === null) throw new ReleaseError('not_found', `${repository} has no stable release tagged ${template}.`);
   return template === DEFAULT_TAG ? latest.tag : typedVersion(template, latest.tag);
 }

@@ -55,6 +55,7 @@ export async function decideChain(
       ...shared,
       ...announcedFacts(upgrade, announcements),
       verifiesSignatures: signaturesOf(runtime, upgrade.binary_name).required,
+      scheme: await files.chains.versionScheme(chain, upgrade.binary_name),
       nodeTypes: await nodeTypesOf(fleet, files, upgrade),
       rollouts: await loadEarlierRollouts(db, upgrade),
       forkSigns: isRelease ? await loadForkSigns(db, upgrade, announcements) : [],

@@ -7,6 +7,7 @@ import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
 import { profilePath } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { ChainFile, FilesByPath } from '@hoodcloud/domain/chain-config/next-snapshot';
 import { parseShare, type QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
+import type { VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 import { trustRulesOf } from './chain-start.ts';
 import { assertSafeName, ConfigFileNotFoundError } from './config-dir.ts';
@@ -134,6 +135,12 @@ export class ChainFiles {
   async preset(chainProfileId: string, binaryName: string): Promise<Preset | null> {
     const loaded = await this.#profile(chainProfileId);
     return loaded && presetOf(loaded.profile, binaryName);
+  }
+
+  /** How a component's releases are numbered. Undefined for plain numbers, or when the chain has no profile. */
+  async versionScheme(chainProfileId: string, binaryName: string | null): Promise<VersionScheme | undefined> {
+    const loaded = await this.#profile(chainProfileId);
+    return loaded?.profile.binaries.find(({ name }) => name === binaryName)?.releases?.versions;
   }
 
   /** How long a started process must run without restarting. Null when the chain has no profile. */

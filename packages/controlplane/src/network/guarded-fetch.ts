@@ -10,7 +10,7 @@ const WITHOUT_BODY = [204, 205, 304];
 const REMEDY = 'add its origin to HOODCLOUD_SOURCE_PRIVATE_ORIGINS to permit this';
 
 /**
- * A `fetch` for GET requests to URLs that strangers may have chosen. Each request, also after a redirect, must use
+ * A `fetch` for GET and HEAD requests to URLs that strangers may have chosen. Each request, also after a redirect, must use
  * https and a public address, unless its origin is allowed. Credentials do not follow a redirect to another origin.
  * @param headersFor further headers, which are chosen again for each request
  */
@@ -24,7 +24,7 @@ export function guardedFetch(
     let url = new URL(String(input));
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
       const sent = new Headers({ ...Object.fromEntries(headers), ...(await headersFor?.(url)) });
-      const answer = await get(url, sent, init?.signal ?? undefined, allowedOrigins.includes(url.origin));
+      const answer = await get(url, sent, init ?? {}, allowedOrigins.includes(url.origin));
       const { location } = answer.headers;
       if (location === undefined || !REDIRECTS.includes(answer.statusCode ?? 0)) return responseOf(answer);
       answer.destroy();
@@ -39,12 +39,16 @@ export function guardedFetch(
 async function get(
   url: URL,
   headers: Headers,
-  signal: AbortSignal | undefined,
+  { method, signal }: RequestInit,
   isAllowed: boolean,
 ): Promise<IncomingMessage> {
   if (url.protocol !== 'https:' && !isAllowed) throw new Error(`${url.origin} is not https; ${REMEDY}`);
   try {
-    const request = await startGuardedRequest(url, { headers: Object.fromEntries(headers), signal }, isAllowed);
+    const request = await startGuardedRequest(
+      url,
+      { method: method === 'HEAD' ? method : 'GET', headers: Object.fromEntries(headers), signal: signal ?? undefined },
+      isAllowed,
+    );
     // An error after the response has begun also ends its body, where the reader sees it.
     request.on('error', () => undefined).end();
     const [answer] = await once(request, 'response');

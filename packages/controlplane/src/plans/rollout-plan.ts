@@ -77,7 +77,7 @@ export async function planView(
     ),
   ]);
   const running = sourcesOf(eligible).flatMap(({ version }) => version ?? []);
-  const downgrades = await findDowngrades(db, sources.files.manifests, { ...request, ...upgrade }, running);
+  const downgrades = await findDowngrades(db, sources.files, { ...request, ...upgrade }, running);
   const view = {
     chain_profile_id: request.chain_profile_id,
     binary_name: upgrade.binary_name,

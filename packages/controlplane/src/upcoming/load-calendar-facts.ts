@@ -47,6 +47,7 @@ export async function loadCalendarFacts(
     installedAhead: profile.binaries
       .map(({ name }) => name)
       .filter((name) => presetOf(profile, name)?.switches_by_itself),
+    schemes: Object.fromEntries(profile.binaries.map(({ name, releases }) => [name, releases?.versions])),
     bestHeight: heights?.best_height ?? null,
     announcements,
     acceptedHashes: await db

@@ -1,5 +1,6 @@
 import type { Fork } from '../fork/fork.ts';
 import type { NodeTypes } from '../node/node-types.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import type { ReleaseStep } from '../release/find/version-step.ts';
 import type { RolloutStatus } from '../state/rollout-status.ts';
 
@@ -97,6 +98,7 @@ export interface AutomaticFacts {
   readonly manifestMismatch: string | null;
   /** The chain requires signatures for the component, so its hosts verify them. */
   readonly verifiesSignatures: boolean;
+  readonly scheme?: VersionScheme | undefined;
   readonly nodeTypes: readonly NodeTypeFacts[];
   readonly rollouts: readonly EarlierRollout[];
   /** The rollout or group that is active on the chain. `ending`: it was withdrawn and is being canceled. */

@@ -1,3 +1,4 @@
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import { isNewer } from '../release/find/version-step.ts';
 import { isClosed, type UpcomingState } from '../upcoming/upcoming-state.ts';
 import type { ForkSign } from './automatic-facts.ts';
@@ -11,8 +12,15 @@ export function forkWarningIn(notes: string): string | null {
 }
 
 /** The first fork that a node would get by going from `running` to `version`, which contains all releases between. */
-export function forkBetween(signs: readonly ForkSign[], running: string | null, version: string): ForkSign | null {
-  return signs.find((sign) => isNewer(sign.version, running) && !isNewer(sign.version, version)) ?? null;
+export function forkBetween(
+  signs: readonly ForkSign[],
+  running: string | null,
+  version: string,
+  scheme?: VersionScheme,
+): ForkSign | null {
+  return (
+    signs.find((sign) => isNewer(sign.version, running, scheme) && !isNewer(sign.version, version, scheme)) ?? null
+  );
 }
 
 /** The name of an unfinished upgrade that has a height; null if there is none. */

@@ -16,7 +16,7 @@ export function releaseHold(
   if (facts.prerelease || hasSuffix(version)) return reason('automatic_prerelease', { version });
   return (
     downgradeHold(facts, nodes) ??
-    stepHold(policy, version, nodes) ??
+    stepHold(policy, facts, version, nodes) ??
     forkHold(facts, version, nodes) ??
     filesHold(facts, nodes) ??
     cooldownHold(policy, facts, now) ??
@@ -27,13 +27,18 @@ export function releaseHold(
 }
 
 /** A rollout compares hashes, not versions, so it would also replace a newer binary. */
-export function downgradeHold({ version }: AutomaticFacts, { versions }: NodeTypeFacts): Reason | null {
-  const running = versions.find((one) => versionStep(one, version) === 'downgrade');
+export function downgradeHold({ version, scheme }: AutomaticFacts, { versions }: NodeTypeFacts): Reason | null {
+  const running = versions.find((one) => versionStep(one, version, scheme) === 'downgrade');
   return running ? reason('automatic_downgrade', { running, version: version ?? '' }) : null;
 }
 
-function stepHold({ up_to }: ReleasePolicy, version: string, { versions }: NodeTypeFacts): Reason | null {
-  const steps = versions.map((running) => versionStep(running, version));
+function stepHold(
+  { up_to }: ReleasePolicy,
+  { scheme }: AutomaticFacts,
+  version: string,
+  { versions }: NodeTypeFacts,
+): Reason | null {
+  const steps = versions.map((running) => versionStep(running, version, scheme));
   if (steps.includes('major')) return reason('automatic_not_covered', { what: 'major releases' });
   if (steps.includes('minor') && up_to === 'patch') return reason('automatic_not_covered', { what: 'minor releases' });
   if (!steps.includes('unknown')) return null;
@@ -42,13 +47,13 @@ function stepHold({ up_to }: ReleasePolicy, version: string, { versions }: NodeT
 }
 
 function forkHold(
-  { forkSigns }: AutomaticFacts,
+  { forkSigns, scheme }: AutomaticFacts,
   version: string,
   { versions, manifest }: NodeTypeFacts,
 ): Reason | null {
   const why = manifest?.fork
     ? `the manifest ${manifest.upgradeId} declares one`
-    : versions.map((running) => forkBetween(forkSigns, running, version)).find((sign) => sign !== null)?.why;
+    : versions.map((running) => forkBetween(forkSigns, running, version, scheme)).find((sign) => sign !== null)?.why;
   return why === undefined ? null : reason('automatic_may_be_fork', { why });
 }
 

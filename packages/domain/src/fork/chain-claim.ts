@@ -1,5 +1,5 @@
 import type { ChainFacts } from '../health/chain-facts.ts';
-import { compareVersions } from '../release/find/compare-versions.ts';
+import { compareBaseVersions } from '../release/find/compare-versions.ts';
 import { type Fork, forkText } from './fork.ts';
 
 /** A rollout that has a chain, or wants it. */
@@ -87,7 +87,7 @@ function whyNoPatch(patch: Claimant, armed: ArmedRollout, chain: ChainPace): str
 function isOfFork(patch: Claimant, armed: ArmedRollout): boolean {
   if (patch.checksums.some((checksum) => armed.checksums.includes(checksum))) return true;
   const final = patch.version.replace(/[-.]?(?:alpha|beta|rc).*$/i, '');
-  return (compareVersions(final, armed.version) ?? -1) >= 0;
+  return (compareBaseVersions(final, armed.version) ?? -1) >= 0;
 }
 
 /**

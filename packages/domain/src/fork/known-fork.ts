@@ -1,5 +1,5 @@
 import { bareSha256 } from '../release/checksum.ts';
-import { compareVersions, isSameMinor } from '../release/find/compare-versions.ts';
+import { compareBaseVersions, compareVersions, isSameMinor } from '../release/find/compare-versions.ts';
 import { versionStep } from '../release/find/version-step.ts';
 import { bareVersion } from '../release/import/version-text.ts';
 import { type ForkPosition, hasHalted, UNREPORTED_BLOCKS } from './fork-position.ts';
@@ -71,15 +71,22 @@ function evidenceOf({ version, checksums, running }: ReleaseToInstall, fork: Kno
   if (names.some((named) => isSame(version, named))) return 'version';
   const isKnownBefore = (named: string): boolean =>
     running.some((one) => one !== null && (compareVersions(one, named) ?? 0) < 0);
+  // A release has the rules of its own hotfix, which matters to nodes that are older than both.
+  const isUnfixed = (named: string): boolean =>
+    compareBaseVersions(version, named) === 0 && running.some((one) => compareBaseVersions(one ?? '', named) !== 0);
   const contains = (named: string): boolean =>
-    isAtLeast(version, named) || (isSameMinor(version, named) && !running.some((one) => isSameMinor(one ?? '', named)));
+    isAtLeast(version, named) ||
+    isUnfixed(named) ||
+    (isSameMinor(version, named) && !running.some((one) => isSameMinor(one ?? '', named)));
   if (names.filter(isKnownBefore).some(contains)) return 'later_version';
   const isBigStep = running.some((one) => ['minor', 'major', 'unknown'].includes(versionStep(one, version)));
   return isBigStep && !hasNamedRelease(fork, running) ? 'unnamed' : null;
 }
 
 function isSame(one: string, other: string): boolean {
-  return bareVersion(one) === bareVersion(other) || compareVersions(one, other) === 0;
+  return (
+    bareVersion(one) === bareVersion(other) || (compareVersions(one, other) ?? compareBaseVersions(one, other)) === 0
+  );
 }
 
 /** Most plans are named after their release, as `v20` on a chain that runs v19. Some only count the upgrades. */

@@ -1,5 +1,6 @@
 import type { NodeTypes } from '../node/node-types.ts';
 import type { ArtifactTaker } from '../release/artifact-kind.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import type { RolloutStatus } from '../state/rollout-status.ts';
 import type { CancelCause, UpcomingState } from './upcoming-state.ts';
 import type { AnnouncementStatus, RecordedAnnouncement } from './upgrade-announcement.ts';
@@ -77,6 +78,8 @@ export interface CalendarFacts {
   readonly defaultBinary: string;
   /** The components whose releases switch to a fork's rules by themselves. */
   readonly installedAhead?: readonly string[];
+  /** By component. */
+  readonly schemes?: Readonly<Record<string, VersionScheme | undefined>>;
   readonly bestHeight: number | null;
   readonly announcements: readonly RecordedAnnouncement[];
   readonly acceptedHashes: readonly AcceptedHash[];

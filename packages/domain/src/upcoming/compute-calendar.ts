@@ -1,4 +1,5 @@
 import { compareVersions, isSameMinor } from '../release/find/compare-versions.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import { versionStep } from '../release/find/version-step.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import { type CalendarFacts, isHeightReached, type StoredEntry } from './calendar-facts.ts';
@@ -28,7 +29,9 @@ export function computeCalendar(facts: CalendarFacts): Calendar {
   });
   const releases = first.map(({ entry }) => entry).filter(isPlainRelease);
   const entries = first
-    .map(({ upgrade, entry }) => (isSuperseded(entry, releases) ? evaluate(upgrade, 'superseded') : entry))
+    .map(({ upgrade, entry }) =>
+      isSuperseded(entry, releases, facts.schemes?.[entry.binary]) ? evaluate(upgrade, 'superseded') : entry,
+    )
     .filter((entry) => entry.previous !== null || isWorthListing(entry, facts.bestHeight));
 
   const kept = new Set(stored.values());
@@ -101,20 +104,22 @@ function isPlainRelease({ plan, height, dueAt, status, state }: CalendarEntry): 
 }
 
 /** What stays listed is the newest patch of each line that nodes run, and the newest release of each major version. */
-function isSuperseded(entry: CalendarEntry, releases: readonly CalendarEntry[]): boolean {
+function isSuperseded(entry: CalendarEntry, releases: readonly CalendarEntry[], scheme?: VersionScheme): boolean {
   const { version, progress, rollouts } = entry;
   if (version === null || !releases.includes(entry) || entry.state === 'done') return false;
   if (rollouts.some(({ status }) => !isEndedRollout(status))) return false;
   const running = [...new Set(progress.behind.flatMap((node) => node.version ?? []))];
-  const isPatch = running.some((other) => isSameMinor(other, version));
+  const isPatch = running.some((other) => isSameMinor(other, version, scheme));
   const standsIn = (newer: string): boolean =>
-    running.length === 0 || isSameMinor(newer, version) || (!isPatch && versionStep(version, newer) === 'minor');
+    running.length === 0 ||
+    isSameMinor(newer, version, scheme) ||
+    (!isPatch && versionStep(version, newer, scheme) === 'minor');
   const hasBinary = ({ draft, manifests }: CalendarEntry): boolean => isUsable(draft) || manifests.length > 0;
   return releases.some(
     (newer) =>
       newer.binary === entry.binary &&
       newer.version !== null &&
-      (compareVersions(newer.version, version) ?? 0) > 0 &&
+      (compareVersions(newer.version, version, scheme) ?? 0) > 0 &&
       standsIn(newer.version) &&
       (entry.prerelease || !newer.prerelease) &&
       (hasBinary(newer) || !hasBinary(entry)),

@@ -79,6 +79,7 @@ export function evaluateUpgrade(
   const nodes = concernedNodes(facts.fleet, binary, onlyRollouts ? own.rollouts : null);
   const progress = fleetProgress({
     binary,
+    scheme: facts.schemes?.[binary],
     plan,
     height,
     version,

@@ -1,4 +1,5 @@
 import { compareVersions } from '../release/find/compare-versions.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import type { FleetComponent, RolloutFacts, RolloutTarget, UpgradeIdentity } from './calendar-facts.ts';
 
@@ -15,6 +16,7 @@ export interface FleetProgress {
 }
 
 export interface ProgressInput extends UpgradeIdentity {
+  readonly scheme?: VersionScheme | undefined;
   readonly checksums: readonly string[];
   readonly bestHeight: number | null;
   readonly nodes: readonly FleetComponent[];
@@ -50,12 +52,12 @@ function nodesOf(
 }
 
 /** Whether a node runs the version or a later one. A fleet has few versions, so each is compared once. */
-function versionCheck({ version, checksums }: ProgressInput): (node: FleetComponent) => boolean {
+function versionCheck({ version, checksums, scheme }: ProgressInput): (node: FleetComponent) => boolean {
   const known = new Map<string, boolean>();
   return (node) => {
     if (node.checksum !== null && checksums.includes(node.checksum)) return true;
     if (version === null || node.version === null) return false;
-    const runsIt = known.get(node.version) ?? (compareVersions(node.version, version) ?? -1) >= 0;
+    const runsIt = known.get(node.version) ?? (compareVersions(node.version, version, scheme) ?? -1) >= 0;
     known.set(node.version, runsIt);
     return runsIt;
   };

@@ -17,7 +17,7 @@ import { manifestTypeProblems, requestedTypes } from './request-node-types.ts';
 
 /** The files a rollout is made from. */
 export interface RolloutFiles {
-  readonly chains: Pick<ChainFiles, 'latest' | 'profile' | 'runtime' | 'template'>;
+  readonly chains: Pick<ChainFiles, 'latest' | 'profile' | 'runtime' | 'template' | 'versionScheme'>;
   readonly manifests: Pick<ManifestReader, 'get' | 'list'>;
   /** With `deny`, only a manifest can define an upgrade. */
   readonly manualRollouts: 'allow' | 'deny';

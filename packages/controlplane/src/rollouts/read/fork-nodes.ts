@@ -1,6 +1,6 @@
 import type { ForkPosition } from '@hoodcloud/domain/fork/fork-position';
 import type { ForkNodeFacts } from '@hoodcloud/domain/fork/fork-readiness';
-import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
+import { compareBaseVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
@@ -51,7 +51,7 @@ export async function loadForkNodes(
   const versions = [...new Set(rows.flatMap(({ version }) => version ?? []))];
   const { target_version: target } = rollout;
   const targetVersions = versions.filter((version) => {
-    const order = version === target ? 0 : (compareVersions(version, target) ?? -1);
+    const order = version === target ? 0 : (compareBaseVersions(version, target) ?? -1);
     if (rivals.some(({ target_version }) => target_version === version)) return true;
     return order === 0 || (order > 0 && rollout.ended_at !== null); // by then, a node may have gone on to a later one
   });

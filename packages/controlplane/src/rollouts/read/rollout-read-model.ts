@@ -16,6 +16,7 @@ import type { RolloutsTable } from '../../db/generated/tables.ts';
 import { isAfterCursor, toPage } from '../../http/page-cursor.ts';
 import { reasonView, storedReason, storedReasons } from '../../http/reason-view.ts';
 import { timestamp, timestampOrNull } from '../../http/timestamps.ts';
+import type { ChainFiles } from '../../manifests/chain-files.ts';
 import type { ManifestReader } from '../../manifests/manifest-reader.ts';
 import { findDowngrades } from '../release/downgrades.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
@@ -33,7 +34,7 @@ export interface RolloutFilter extends PageQuery {
 }
 
 export interface RolloutReadSources {
-  readonly chains: ChainLimits;
+  readonly chains: ChainLimits & Pick<ChainFiles, 'versionScheme'>;
   readonly manifests: Pick<ManifestReader, 'contentHash' | 'list'>;
 }
 
@@ -81,7 +82,7 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
     legal_controls: legalControls(snapshot, newer),
     manifest_drift: await manifestDrift(sources, row),
     source_versions: versions,
-    ...(row.status === 'pending' && { downgrades: await findDowngrades(db, sources.manifests, row, versions) }),
+    ...(row.status === 'pending' && { downgrades: await findDowngrades(db, sources, row, versions) }),
     fork: await findForkProgress(db, row, snapshot, now),
   };
 }

@@ -167,3 +167,13 @@ it('starts a signed release by policy, but never an unsigned or replaced one', a
   expect(await adopt({})).toMatchObject({ status: 409, body: { code: 'draft_changed' } });
   expect((await adopt({ accept_changed: true })).status).toBe(200);
 });
+
+it('lists named releases for nodes that report numbers, and fails visibly without the scheme', async () => {
+  for (const tag of ['node-v0.9.0', 'node-stable2512', 'node-stable2512-1', 'node-stable2512-2']) publish(tag);
+  const releases = { github: repository, tag: 'node-{version}' };
+  const known = await follow({ binary: { releases: { ...releases, versions: { names: { stable2512: '1.0' } } } } });
+  const unknown = await follow({ binary: { releases } });
+  await lab.poll();
+  expect(await states(known)).toEqual(['stable2512-2 ready']);
+  expect(JSON.stringify(await lab.status(unknown))).toContain('cannot be compared with versions such as stable2512-2');
+});

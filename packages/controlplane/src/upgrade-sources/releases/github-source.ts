@@ -1,10 +1,13 @@
 import { isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
+import { latestRelease } from '@hoodcloud/domain/release/find/latest-release';
+import { DEFAULT_TAG } from '@hoodcloud/domain/release/find/name-template';
 import type { PublishedRelease } from '@hoodcloud/domain/release/find/published-release';
 import { isAhead, whyNotComparable } from '@hoodcloud/domain/release-watch/fleet-versions';
 import {
   type ComponentRelease,
   componentReleases,
+  releasesAfter,
   wantedReleases,
 } from '@hoodcloud/domain/release-watch/wanted-releases';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
@@ -60,15 +63,29 @@ async function pollReleases(poll: ReleasePoll, state: WatchState, pages: Pages):
   const { watch } = poll;
   const { fleet, known } = state;
   const listed = await listReleases(watch, fleet.versions, pages);
-  const offered = listed.map(({ version }) => version);
-  const message = whyNotComparable(watch.binary, offered, fleet);
+  const { versions: scheme, tag = DEFAULT_TAG } = watch.releases;
+  // An old release that can be compared says nothing about today's.
+  const latest = latestRelease(
+    listed.map(({ published }) => published),
+    tag,
+    scheme,
+    fleet.versions[0],
+  );
+  const offered = listed
+    .filter(({ published }) => latest === null || published === latest)
+    .map(({ version }) => version);
+  const message = whyNotComparable(watch.binary, offered, fleet, scheme);
   let failure: PollResult['failure'] = message === null ? undefined : { message, retryAt: null };
   const keyOf = ({ published }: ComponentRelease): string => releaseKey(watch, published.tag);
-  const wanted = new Map(wantedReleases(listed, fleet.versions, watch.prereleases).map((one) => [keyOf(one), one]));
+  const wanted = new Map(
+    wantedReleases(listed, fleet.versions, watch.prereleases, scheme).map((one) => [keyOf(one), one]),
+  );
+  const isOffered = (release: ComponentRelease): boolean =>
+    fleet.versions.some((one) => releasesAfter(one, [release, ...listed], watch.prereleases, scheme).includes(release));
   const announcements: UpgradeAnnouncement[] = [];
-  for (const announced of known.filter((one) => isAhead(one, fleet) && !wanted.has(one.key))) {
+  for (const announced of known.filter((one) => isAhead(one, fleet, scheme) && !wanted.has(one.key))) {
     const release = listed.find((one) => keyOf(one) === announced.key) ?? (await askByTag(poll, announced));
-    if (release && (watch.prereleases || !release.prerelease)) wanted.set(announced.key, release);
+    if (release && isOffered(release)) wanted.set(announced.key, release);
     else announcements.push({ ...announced, status: 'cancelled' });
   }
   const cursor = { ...(state.cursor as Record<string, ReleaseMemory> | null) };
@@ -92,7 +109,8 @@ async function listReleases(
   for (let index = 0; ; index += 1) {
     const page = await pages(index);
     releases.push(...componentReleases(page ?? [], watch.releases.tag));
-    const isListed = (one: string): boolean => releases.some(({ version }) => compareVersions(version, one) === 0);
+    const isListed = (one: string): boolean =>
+      releases.some(({ version }) => compareVersions(version, one, watch.releases.versions) === 0);
     if (page === null || running.every(isListed)) return releases;
   }
 }

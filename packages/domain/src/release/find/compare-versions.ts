@@ -1,31 +1,49 @@
 import { bareVersion, isPrerelease } from '../import/version-text.ts';
+import { publishedVersion, reportedVersion, type VersionScheme } from './version-scheme.ts';
 
 interface Version {
   /** The text before the first number, such as `stable` in `stable2512-2`. */
   readonly line: string;
   readonly numbers: readonly number[];
   readonly prerelease: string | null;
+  /** A suffix such as `patch1` or `hotfix`, which follows the release; empty if there is none. */
+  readonly fix: string;
+  /** Any other suffix, such as a network or a database backend; empty if there is none. */
+  readonly variant: string;
 }
 
 const BY_NUMBERS = new Intl.Collator('en', { numeric: true });
-/** A short number after a hyphen is a patch, as in `stable2512-2`. Any other suffix, such as a commit, is ignored. */
+/** A short number after a hyphen is a patch, as in `stable2512-2`. */
 const VERSION = /^([a-z_-]*)(\d{1,15}(?:\.\d{1,15})*(?:-\d{1,3}$)?)((?:[-+_.]|alpha|beta|rc).*)?$/;
+/** From a commit or one of these words on, a suffix describes the build and no longer the release. */
+const BUILD = /(\+|-(stable|release|g?[0-9a-f]{6,})\b).*/;
+const FIX = /(?:^|-)((?:patch|hotfix|fix)\d*|p\d+)(?=$|-)/;
 
 function parse(text: string): Version | null {
-  const [, line, numbers, suffix = ''] = VERSION.exec(bareVersion(text.trim())) ?? [];
-  if (line === undefined || numbers === undefined) return null;
-  const label = suffix.replace(/\+.*/, '');
-  const prerelease = isPrerelease(`0${label}`) ? label.replace(/^[-_.]/, '').replace(/(?<=[a-z])[.-](?=\d)/, '') : null;
-  return { line, numbers: numbers.split(/[.-]/).map(Number), prerelease };
+  const [, line, digits, suffix = ''] = VERSION.exec(bareVersion(text.trim())) ?? [];
+  if (line === undefined || digits === undefined) return null;
+  const numbers = digits.split(/[.-]/).map(Number);
+  const isEarly = isPrerelease(`0${suffix.replace(/\+.*/, '')}`);
+  // Nightly builds differ only in their date.
+  const label = suffix
+    .replace(isEarly ? /\+.*/ : BUILD, '')
+    .replace(/^[-_.]/, '')
+    .replace(/(?<=[a-z])[.-](?=\d)/, '');
+  if (isEarly) return { line, numbers, prerelease: label, fix: '', variant: '' };
+  const variant = label.replace(FIX, '').replace(/^-/, '');
+  return { line, numbers, prerelease: null, fix: FIX.exec(label)?.[1] ?? '', variant };
 }
 
-/**
- * Orders versions as projects and nodes write them. A pre-release comes before its release.
- * @returns below 0 if `a` is older, 0 if they are the same version, and null if they cannot be compared
- */
-export function compareVersions(a: string, b: string): number | null {
-  const [one, other] = [parse(a), parse(b)];
-  if (one === null || other === null || one.line !== other.line) return null;
+/** Both versions in one numbering; null if they share none. Names also order lines that the scheme does not know yet. */
+function parsePair(a: string, b: string, scheme: VersionScheme | undefined): [Version, Version] | null {
+  for (const spell of [reportedVersion, publishedVersion]) {
+    const [one, other] = [parse(spell(a, scheme)), parse(spell(b, scheme))];
+    if (one !== null && one.line === other?.line) return [one, other];
+  }
+  return null;
+}
+
+function orderOf(one: Version, other: Version): number {
   for (let at = 0; at < Math.max(one.numbers.length, other.numbers.length); at += 1) {
     const difference = (one.numbers[at] ?? 0) - (other.numbers[at] ?? 0);
     if (difference !== 0) return Math.sign(difference);
@@ -36,14 +54,41 @@ export function compareVersions(a: string, b: string): number | null {
   return BY_NUMBERS.compare(one.prerelease, other.prerelease);
 }
 
+/**
+ * Orders versions as projects and nodes write them. A pre-release comes before its release, and a fix after it. Two
+ * variants of one release, such as `v9.0.6` and `v9.0.6-mocha`, are neither the same nor in any order.
+ * @returns below 0 if `a` is older, 0 if they are the same version, and null if they cannot be compared
+ */
+export function compareVersions(a: string, b: string, scheme?: VersionScheme): number | null {
+  const pair = parsePair(a, b, scheme);
+  if (pair === null) return null;
+  const [one, other] = pair;
+  return orderOf(one, other) || BY_NUMBERS.compare(one.fix, other.fix) || (one.variant === other.variant ? 0 : null);
+}
+
+/** Like `compareVersions`, but fixes and variants count as their release, whose consensus rules and data they share. */
+export function compareBaseVersions(a: string, b: string): number | null {
+  const pair = parsePair(a, b, undefined);
+  return pair && orderOf(...pair);
+}
+
+/** The suffix that makes a version a build for some network or purpose, such as `mocha`; empty if it has none. */
+export function variantOf(version: string): string {
+  return parse(version)?.variant ?? '';
+}
+
 /** Whether some node runs an older version. A version that cannot be compared is not newer. */
-export function isNewerThanSome(version: string, running: readonly string[]): boolean {
-  return running.some((one) => (compareVersions(version, one) ?? 0) > 0);
+export function isNewerThanSome(version: string, running: readonly string[], scheme?: VersionScheme): boolean {
+  return running.some((one) => (compareVersions(version, one, scheme) ?? 0) > 0);
 }
 
 /** Whether two versions have the same major and minor number. */
-export function isSameMinor(a: string, b: string): boolean {
-  const [one, other] = [parse(a), parse(b)];
-  if (one === null || other === null || one.line !== other.line) return false;
-  return [0, 1].every((at) => (one.numbers[at] ?? 0) === (other.numbers[at] ?? 0));
+export function isSameMinor(a: string, b: string, scheme?: VersionScheme): boolean {
+  const pair = parsePair(a, b, scheme);
+  return pair !== null && [0, 1].every((at) => (pair[0].numbers[at] ?? 0) === (pair[1].numbers[at] ?? 0));
+}
+
+/** Whether the two are numbered alike, so that later releases of one can be compared with the other. */
+export function isSameNumbering(a: string, b: string, scheme?: VersionScheme): boolean {
+  return parsePair(a, b, scheme) !== null;
 }

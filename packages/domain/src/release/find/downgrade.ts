@@ -1,5 +1,5 @@
-import { bareVersion } from '../import/version-text.ts';
 import { compareVersions } from './compare-versions.ts';
+import { type VersionScheme, versionKey } from './version-scheme.ts';
 
 export interface DatedVersion {
   readonly version: string;
@@ -23,10 +23,10 @@ function dayOf({ version, releasedAt }: DatedVersion): string | null {
  * Whether the target is older than what runs; null if it is not, or nothing says so. A higher number can be older: the
  * first release of a line lacks the fixes and migrations that were backported to the previous line since.
  */
-export function findDowngrade(running: DatedVersion, target: DatedVersion): Downgrade | null {
-  if (bareVersion(running.version) === bareVersion(target.version)) return null;
+export function findDowngrade(running: DatedVersion, target: DatedVersion, scheme?: VersionScheme): Downgrade | null {
+  if (versionKey(running.version, scheme) === versionKey(target.version, scheme)) return null;
   const risk = `It may lack fixes, and may not read the data that ${running.version} wrote.`;
-  if ((compareVersions(target.version, running.version) ?? 0) < 0) {
+  if ((compareVersions(target.version, running.version, scheme) ?? 0) < 0) {
     return {
       by: 'number',
       message: `This is a downgrade: ${target.version} is lower than ${running.version}. ${risk}`,

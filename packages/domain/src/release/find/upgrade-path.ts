@@ -1,6 +1,6 @@
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { bareVersion } from '../import/version-text.ts';
-import { compareVersions } from './compare-versions.ts';
+import { compareBaseVersions, compareVersions } from './compare-versions.ts';
 import { hasSuffix } from './version-step.ts';
 
 /** A release and the versions that it upgrades from: `v1.4.2`, `1.4.x` or `>=1.4.0`. With none, it takes any. */
@@ -37,10 +37,11 @@ export function isVersionPattern(text: string): boolean {
 
 function matches(version: string, pattern: string): boolean {
   const [bare, base] = [bareVersion(version), baseOf(pattern)];
-  if (pattern.startsWith('>=')) return (compareVersions(version, base) ?? -1) >= 0;
+  const compare = hasSuffix(base) ? compareVersions : compareBaseVersions;
+  if (pattern.startsWith('>=')) return (compare(version, base) ?? -1) >= 0;
   if (pattern.endsWith('.x')) return `${bare}.`.startsWith(`${bareVersion(base)}.`);
   // Nodes append commits to their version. A suffix in the pattern names one build.
-  return bare === bareVersion(base) || (!hasSuffix(base) && compareVersions(version, base) === 0);
+  return bare === bareVersion(base) || (!hasSuffix(base) && compare(version, base) === 0);
 }
 
 function accepts({ from }: UpgradeStep, version: string): boolean {

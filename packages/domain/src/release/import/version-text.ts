@@ -1,4 +1,4 @@
-const PRERELEASE = /[-._\d](alpha|beta|rc|pre|preview|dev|nightly|snapshot|testnet)(?![a-z])/i;
+const PRERELEASE = /[-._\d](alpha|beta|rc|pre|preview|dev|nightly|snapshot|testnet|unstable)(?![a-z])/i;
 
 /** Whether a version's own name says that it is a pre-release. */
 export function isPrerelease(version: string): boolean {

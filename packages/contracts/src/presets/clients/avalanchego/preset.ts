@@ -43,6 +43,7 @@ const avalanchego: Preset = {
       covers: 'asset',
       key_url: 'https://downloads.avax.network/avalanchego.gpg.key',
     },
+    image: 'avaplatform/avalanchego:v{version}',
   },
   hazards: ["A VM plugin must speak the node's RPCChainVM protocol version. List new plugins in the manifest's files."],
 };

@@ -50,6 +50,7 @@ export const bitcoinCore: Preset = {
     checksums: 'SHA256SUMS',
     // Many builders sign the list, and the operator chooses whom to trust.
     signature: { format: 'openpgp', file: 'SHA256SUMS.asc', covers: 'checksums' },
+    versions: { listed_in: 'bitcoin/bitcoin', two_numbers_from: 22 },
   },
   hazards: [
     'An agent of 0.2.0 cannot tell a fork such as Bitcoin Knots from the original, and would replace it.',

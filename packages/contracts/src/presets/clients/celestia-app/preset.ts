@@ -13,6 +13,8 @@ const celestiaApp: Preset = {
     assets: { 'linux/amd64': 'celestia-app_Linux_x86_64.tar.gz', 'linux/arm64': 'celestia-app_Linux_arm64.tar.gz' },
     member: 'celestia-appd',
     checksums: 'checksums.txt',
+    image: 'ghcr.io/celestiaorg/celestia-app:v{version}',
+    versions: { networks: ['mocha', 'arabica', 'corto'] },
   },
   hazards: [
     'The binary contains earlier application versions and switches by itself. ' +

@@ -36,6 +36,8 @@ const celestiaNode: Preset = {
     assets: { 'linux/amd64': 'celestia-node_Linux_x86_64.tar.gz', 'linux/arm64': 'celestia-node_Linux_arm64.tar.gz' },
     member: 'celestia',
     checksums: 'checksums.txt',
+    image: 'ghcr.io/celestiaorg/celestia-node:v{version}',
+    versions: { networks: ['mocha', 'arabica', 'corto'] },
   },
   hazards: ['A release may need "celestia TYPE config-update". Run it as a hook, and check your own values after it.'],
 };

@@ -67,6 +67,9 @@ export const cometbft: Preset = {
     },
     member: 'cometbft',
     checksums: 'SHA256SUMS-{version}.txt',
+    image: 'cometbft/cometbft:v{version}',
+    // After v1.0.1, the project went on with v0.39.
+    versions: { retired: ['1.0', '2.0'] },
   },
   hazards: [DOUBLE_SIGN_CHECK],
 };

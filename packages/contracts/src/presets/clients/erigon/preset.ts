@@ -15,6 +15,8 @@ const erigon: Preset = {
     member: '{stem}/erigon',
     checksums: 'erigon_v{version}_checksums.txt',
     image: 'erigontech/erigon:v{version}',
+    // Releases were numbered by date before v2.
+    versions: { retired: ['2020', '2021', '2022'] },
   },
   hazards: ["Separate daemons, such as rpcdaemon, must be upgraded with it: list them in the manifest's files."],
 };

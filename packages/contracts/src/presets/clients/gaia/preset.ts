@@ -10,6 +10,7 @@ const gaia: Preset = {
     github: 'cosmos/gaia',
     assets: { 'linux/amd64': 'gaiad-v{version}-linux-amd64' },
     checksums: 'SHA256SUMS-v{version}.txt',
+    image: 'ghcr.io/cosmos/gaia:v{version}',
   },
 };
 

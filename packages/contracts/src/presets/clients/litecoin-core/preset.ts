@@ -17,6 +17,7 @@ const litecoinCore: Preset = {
     layout: 'file',
     // The list is clear-signed, so it is its own signature.
     checksums: '../SHA256SUMS.asc',
+    versions: { listed_in: 'litecoin-project/litecoin' },
   },
 };
 

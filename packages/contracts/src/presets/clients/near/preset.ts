@@ -23,8 +23,8 @@ const near: Preset = {
   // A rollback at the timeout would interrupt a migration.
   timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 21_600 },
   budgets: { acquire_seconds: 900, stop_seconds: 120, start_seconds: 60 },
-  // Operators build it from source.
-  releases: {},
+  // Outside containers, operators build it from source.
+  releases: { tag: '{version}', image: 'nearprotocol/nearcore:{version}', versions: { listed_in: 'near/nearcore' } },
   hazards: [
     'The first start may migrate the database, and an interrupted migration cannot be resumed. ' +
       'If the release notes say DATABASE_UPGRADE: TRUE, set migration_type: breaking.',

@@ -27,7 +27,11 @@ const opNode: Preset = {
   },
   timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 600 },
   budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
-  releases: { image: 'us-docker.pkg.dev/oplabs-tools-artifacts/images/op-node:v{version}' },
+  releases: {
+    tag: 'op-node/v{version}',
+    versions: { listed_in: 'ethereum-optimism/optimism' },
+    image: 'us-docker.pkg.dev/oplabs-tools-artifacts/images/op-node:v{version}',
+  },
   hazards: [],
 };
 

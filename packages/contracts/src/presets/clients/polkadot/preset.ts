@@ -49,6 +49,22 @@ const polkadot: Preset = {
       covers: 'asset',
       fingerprints: ['90BD75EBBB8E95CB3DA6078F94A4029AB4B35DAE', '9D4B2B6EB8F97156D19669A9FF0812D491B96798'],
     },
+    image: 'parity/polkadot:{version}',
+    versions: {
+      names: {
+        stable2407: '1.15',
+        stable2409: '1.16',
+        stable2412: '1.17',
+        stable2503: '1.18',
+        stable2506: '1.19',
+        stable2509: '1.20',
+        stable2512: '1.21',
+        stable2603: '1.22',
+        stable2606: '1.24',
+        stable2609: '1.25',
+        stable2612: '1.26',
+      },
+    },
   },
   hazards: ['The two workers must have the same version as the node. A manifest must list them in its files.'],
 };

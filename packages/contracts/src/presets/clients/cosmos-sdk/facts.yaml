@@ -1,0 +1,1 @@
+answers: comet
