@@ -34,7 +34,7 @@ const wordSchema = z.string().regex(/^[a-z][a-z0-9]{0,39}$/, 'must be a word in 
 const versionSchemeSchema = z.strictObject({
   listed_in: repositorySchema
     .optional()
-    .describe('The GitHub repository in which `latest` is looked up, if `github` is not set.'),
+    .describe('The GitHub repository that lists the releases, if `github` is not set. No file is taken from it.'),
   retired: z
     .array(z.string().regex(/^\d{1,15}(\.\d{1,15})?$/, 'must be the first numbers of a version, such as "1.0"'))
     .max(64)

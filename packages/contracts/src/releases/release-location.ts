@@ -74,7 +74,8 @@ export async function locateRelease(
   }
   if (baseUrl === undefined) {
     if (attached) return attached;
-    throw new ReleaseError('not_found', 'The profile does not say where releases are published.');
+    const code = question.published ? 'no_asset' : 'not_found';
+    throw new ReleaseError(code, 'The profile does not say where releases are published.');
   }
   const directory = mirrored(fillTemplate(baseUrl, values), mirror);
   if (!/^https?:\/\//i.test(directory) || !URL.canParse(directory)) {

@@ -33,7 +33,8 @@ export function profileProblems(profile: ChainProfile): ProfileProblem[] {
 
 /** A source that has nothing to follow would look like one that finds no upgrade. */
 function watchProblems({ watch, binaries }: ChainProfile): ProfileProblem[] {
-  const lacksRepository = watch?.releases && binaries.every(({ releases }) => releases?.github === undefined);
+  const lacksRepository =
+    watch?.releases && binaries.every(({ releases }) => !(releases?.github ?? releases?.versions?.listed_in));
   return [
     ...problemAt(['watch', 'releases'], lacksRepository ? 'requires a binary with releases.github' : null),
     ...(['registry', 'governance'] as const).flatMap((source) => {

@@ -177,3 +177,11 @@ it('lists named releases for nodes that report numbers, and fails visibly withou
   expect(await states(known)).toEqual(['stable2512-2 ready']);
   expect(JSON.stringify(await lab.status(unknown))).toContain('cannot be compared with versions such as stable2512-2');
 });
+
+it('lists the releases of a project that publishes no files, without failing', async () => {
+  publish('v1.0.1');
+  const chain = await follow({ binary: { releases: { versions: { listed_in: repository } } } });
+  await lab.poll();
+  expect(await lab.calendar(chain)).toMatchObject([{ name: 'v1.0.1', draft: null }]);
+  expect(JSON.stringify(await lab.status(chain))).not.toContain('does not say');
+});

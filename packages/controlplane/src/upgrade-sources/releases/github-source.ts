@@ -33,9 +33,10 @@ export function githubSource(access: SourceAccess): PolledSource<ReleaseWatch> {
     source: 'github',
     watchesOf: (chain, { watch, binaries }) =>
       binaries.flatMap(({ name: binary, releases }) => {
-        if (!watch?.releases || releases?.github === undefined) return [];
+        const subject = releases?.github ?? releases?.versions?.listed_in;
+        if (!watch?.releases || releases === undefined || subject === undefined) return [];
         const { prereleases, poll_seconds: pollSeconds } = watch.releases;
-        return [{ chain, binary, subject: releases.github, pollSeconds, releases, prereleases }];
+        return [{ chain, binary, subject, pollSeconds, releases, prereleases }];
       }),
     open: (repository) => {
       const list = access.github.list(repository, MAX_PAGES);
