@@ -122,6 +122,16 @@ it('a fork takes a local build together with an image', async () => {
   expect(await commands(chain)).toMatchObject([IMAGE, FILE]);
 });
 
+it("a fork's plan names the nodes that run another client", async () => {
+  const chain = await rig.chain();
+  const { db } = rig.api.database;
+  const other = await insertNode(db, { chain_profile_id: chain, name: 'other-client' });
+  await db.updateTable('node_components').set({ binary_name: 'reth' }).where('node_id', '=', other).execute();
+  const { out, err } = await upgrade(chain, '--url', url, '--fork-plan', 'v2', '--fork-height', '900');
+  expect(err).toContain('Left out, because they do not run cometbft: other-client.');
+  expect(out).toContain('does not prepare nodes without cometbft for the fork: other-client.');
+});
+
 describe('a manifest with both kinds', () => {
   async function chainWith(reference: string): Promise<string> {
     const chain = await mixedChain();

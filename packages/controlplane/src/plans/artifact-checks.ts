@@ -1,6 +1,6 @@
 import type { PlannedArtifactView } from '@hoodcloud/contracts/http/rollout-plan';
-import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
+import { requiredKind } from '@hoodcloud/domain/rollout/validation/rollout-rule-input';
 import type { Db } from '../db/database.ts';
 import type { RolloutDraft } from '../rollouts/create/rollout-draft.ts';
 import type { ArtifactProbe, ProbeArtifact } from '../rollouts/release/artifact-probe.ts';
@@ -21,8 +21,8 @@ export async function artifactChecks(
   mayName: boolean,
 ): Promise<PlannedArtifactView[]> {
   const artifacts = downloadsOf(targetArtifacts(upgrade)).filter(({ url }) => url !== '');
-  const ask = async (url: string): Promise<ArtifactProbe> => {
-    if (artifactKindOf(url, artifactKind) === 'image')
+  const ask = async (url: string, field: string | null): Promise<ArtifactProbe> => {
+    if (requiredKind({ field }, artifactKind) === 'image')
       return notAsked('An image is pulled by the host from its registry; its digest pins it.');
     if (isUploadUrl(url)) return probeUpload(db, url);
     if (request.upgrade_id === undefined && !mayName)
@@ -32,7 +32,12 @@ export async function artifactChecks(
     return probe(url);
   };
   return Promise.all(
-    artifacts.map(async ({ platform, url, checksum }) => ({ platform, url, checksum, ...(await ask(url)) })),
+    artifacts.map(async ({ field, platform, url, checksum }) => ({
+      platform,
+      url,
+      checksum,
+      ...(await ask(url, field)),
+    })),
   );
 }
 

@@ -7,6 +7,7 @@ import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { mayComeLate } from '@hoodcloud/domain/rollout/batching/late-nodes';
 import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
+import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
 import { claimWarnings, forkWarnings, haltQuorumWarnings } from '../rollouts/create/fork-checks.ts';
@@ -43,6 +44,7 @@ export async function planWarnings(
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
     ...forkWarnings(draft),
+    ...(await otherClientWarnings(db, prepared)),
     ...(await deadlineWarnings(db, view)),
     ...claimWarnings(prepared.claim, draft),
     ...haltQuorumWarnings(draft, prepared),
@@ -55,6 +57,27 @@ export async function planWarnings(
     ...orderWarnings(request, view.batches),
     ...risks({ ...view, shares }, upgrade.drift_policy),
     ...draft.hazards,
+  ];
+}
+
+/** A fork stops every client of the chain, but a rollout and its readiness cover only one. */
+async function otherClientWarnings(db: Db, { draft: { request, upgrade } }: PreparedRollout): Promise<string[]> {
+  if (upgrade.fork === undefined) return [];
+  const rows = await db
+    .selectFrom('nodes as n')
+    .select('n.name')
+    .where('n.chain_profile_id', '=', request.chain_profile_id)
+    .where('n.removed_at', 'is', null)
+    .where(
+      sql<boolean>`(select bool_and(binary_name <> ${upgrade.binary_name}) from node_components where node_id = n.id)`,
+    )
+    .orderBy('n.name')
+    .execute();
+  if (rows.length === 0) return [];
+  const names = rows.slice(0, 10).map(({ name }) => name);
+  const more = rows.length > names.length ? ` and ${rows.length - names.length} more` : '';
+  return [
+    `This rollout does not prepare nodes without ${upgrade.binary_name} for the fork: ${names.join(', ')}${more}.`,
   ];
 }
 
