@@ -2,7 +2,14 @@ import { join, resolve } from 'node:path';
 import { createEnrollmentTokenSchema } from '@hoodcloud/contracts/http/enrollment';
 import { type Command, InvalidArgumentError } from 'commander';
 import { hasEmbeddedDatabase, type LocalState, readState } from '../dev/data-directory.ts';
-import { addressing, flagsText, type Invocation, installedService, keeping } from '../server/installed-service.ts';
+import {
+  addressing,
+  flagsText,
+  type Invocation,
+  installCommand,
+  installedService,
+  keeping,
+} from '../server/installed-service.ts';
 import type { ServerConfig, ServerFlags } from '../server/server-config.ts';
 import * as service from '../server/service.ts';
 
@@ -38,6 +45,17 @@ export async function onServerDatabase(provide: ProvideStores, work: (url: strin
   await provide({ postgres: true, temporalData: null });
   await (await import('../server/backup/save-backup.ts')).withServerDatabase(config, work);
   return true;
+}
+
+/** The flags go with the unit. One that cannot be read must still be removable. */
+function reinstallAdvice(): string {
+  try {
+    const installed = installedService();
+    return installed === null ? '' : `\nTo bring it back: ${installCommand(installed)}`;
+  } catch (error) {
+    if (error instanceof service.ServiceError) return '';
+    throw error;
+  }
 }
 
 /** @param newHosts hosts that have joined before do not count */
@@ -139,7 +157,8 @@ export function addServerCommands(program: Command, provide: ProvideStores, stop
     .description('stop and remove the systemd service; the data is kept')
     .action(async () => {
       const file = service.unitFile();
-      say((await service.removeService()) ? `Removed ${file}; the data is kept.` : `${file} is not installed.`);
+      const again = reinstallAdvice();
+      say((await service.removeService()) ? `Removed ${file}; the data is kept.${again}` : `${file} is not installed.`);
     });
 
   server
@@ -184,7 +203,8 @@ export function addServerCommands(program: Command, provide: ProvideStores, stop
       say(`Its chain files are in ${join(config.dataDir, 'chains')}.`);
       if (replaced) say(`The earlier data is in ${replaced}; delete it when you no longer need it.`);
       if (unusedSettings) say(`The backup's settings are not in use; they are in ${unusedSettings}.`);
-      const next = `hoodcloud server install ${flagsText({ ...flagsForHosts(config), ...flags() })}`;
+      const restored = await existingServer(flags()); // now with the backup's settings
+      const next = `hoodcloud server install ${flagsText({ ...flagsForHosts(restored), ...flags() })}`;
       say(`Stop the old server if it still runs, then start this one: ${next.trimEnd()}`);
     });
 }

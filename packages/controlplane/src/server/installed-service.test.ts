@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import * as tar from 'tar';
 import { afterAll, describe, expect, it } from 'vitest';
-import { addressing, type InstalledService, installedService, keeping } from './installed-service.ts';
+import { addressing, type InstalledService, installCommand, installedService, keeping } from './installed-service.ts';
 import { readUnit, serverUnit } from './systemd-unit.ts';
 import { versionToInstall } from './upgrade/upgrade-server.ts';
 
@@ -33,6 +33,13 @@ it('keeps the flags that are not given again, and the directories where the serv
     flags: { dataDir: '/srv/100%', advertise: 'new.test', apiListen: '[::1]:81' },
     env: { HOME: '/root', PATH: '/bin:/opt/bin' },
   });
+});
+
+it('gives the command that installs the same service again', () => {
+  const env = { HOME: '/root', HOODCLOUD_TEMPORAL_BIN: '/opt/temporal' };
+  expect(installCommand({ script: '', flags: { dataDir: "/srv/it's", logFile: '-' }, env })).toBe(
+    "HOODCLOUD_TEMPORAL_BIN=/opt/temporal hoodcloud server install --data-dir '/srv/it'\\''s'",
+  );
 });
 
 it('applies nothing of the service to another data directory, such as that of a trial restore', () => {

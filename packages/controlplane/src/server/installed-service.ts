@@ -68,9 +68,19 @@ export function addressing(service: Invocation | null, given: Invocation): Invoc
   return named && resolve(named) !== service?.flags.dataDir ? given : keeping(service, given);
 }
 
+/** The command that installs this service from scratch, with any release. */
+export function installCommand({ flags, env }: InstalledService): string {
+  const variables = Object.entries(env).filter(([name]) => name.startsWith('HOODCLOUD_'));
+  const assignments = variables.map(([name, value = '']) => `${name}=${quoted(value)} `).join('');
+  return `${assignments}hoodcloud server install ${flagsText(flags)}`;
+}
+
+export function quoted(word: string): string {
+  return /^[\w./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
 /** The flags as they would be typed, for a message. */
 export function flagsText(flags: ServerFlags): string {
-  const quoted = (word: string): string => (/^[\w./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
   return Object.entries(FLAGS)
     .flatMap(([flag, name]) => (flags[name] && flags[name] !== '-' ? [flag, quoted(flags[name])] : []))
     .join(' ');

@@ -60,8 +60,8 @@ export async function restoreBackup(server: ServerConfig, file: string, replace:
 }
 
 /** The flags that let hosts find a restored server. An IP address is left out, since it belongs to the old machine. */
-export function flagsForHosts({ dataDir, gatewayListen }: ServerConfig): ServerFlags {
-  const [name] = advertisedNames(dataDir);
+export function flagsForHosts({ dataDir, gatewayListen, settings }: ServerConfig): ServerFlags {
+  const [name] = settings.HOODCLOUD_GATEWAY_ADDRESS ? [] : advertisedNames(dataDir);
   const { port } = hostAndPort(readState(dataDir, 'server')?.gateway ?? gatewayListen);
   return {
     ...(name !== undefined && isIP(name) === 0 && { advertise: name }),

@@ -7,7 +7,7 @@ import * as tar from 'tar';
 import { z } from 'zod';
 import manifest from '../../../package.json' with { type: 'json' };
 import { backupName, saveBackup } from '../backup/save-backup.ts';
-import { flagsText, type InstalledService } from '../installed-service.ts';
+import { flagsText, type InstalledService, installCommand, quoted } from '../installed-service.ts';
 import type { ServerConfig } from '../server-config.ts';
 import { isSetting, ownProgram, ServiceError, stopCommand } from '../service.ts';
 
@@ -42,7 +42,7 @@ export async function upgradeServer(
   throw new ServiceError(
     'The upgrade did not finish. Fix the cause above, and run `hoodcloud server install`.\n' +
       `To roll back instead, install the earlier package and run: ${stopCommand()} && ` +
-      `hoodcloud server restore ${JSON.stringify(backup)} --force ${flags} && hoodcloud server install ${flags}`,
+      `hoodcloud server restore ${quoted(backup)} --force ${flags} && ${installCommand(service)}`,
   );
 }
 
