@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
 
@@ -11,12 +11,15 @@ export interface InstalledPackage {
   /** The installed package's own directory. */
   readonly root: string;
   bin(name: 'hoodcloud' | 'hoodctl' | 'hoodcloud-agent'): string;
+  /** The tarball that it was installed from. */
+  tarball(): string;
   dispose(): void;
 }
 
 /**
  * Runs `npm pack` on the work tree, and `npm install --global` of the tarball into a temporary prefix. To test an
- * existing installation instead, such as one from a git URL, set HOODCLOUD_TEST_PREFIX.
+ * existing installation instead, such as one from a git URL, set HOODCLOUD_TEST_PREFIX. Tests that need the tarball
+ * look for it beside that directory.
  */
 export async function installPackage(): Promise<InstalledPackage> {
   if (process.env.HOODCLOUD_TEST_PREFIX) return installedAt(process.env.HOODCLOUD_TEST_PREFIX, () => undefined);
@@ -53,7 +56,12 @@ const cacheIn = (folder: string): string => `--cache=${join(folder, 'cache')}`;
 
 function installedAt(prefix: string, dispose: () => void): InstalledPackage {
   const root = join(prefix, 'lib/node_modules/hoodcloud-rollout');
-  return { prefix, root, bin: (name) => join(prefix, 'bin', name), dispose };
+  const tarball = (): string => {
+    const name = readdirSync(dirname(prefix)).find((one) => one.endsWith('.tgz'));
+    if (name === undefined) throw new Error(`There is no tarball beside ${prefix}.`);
+    return join(dirname(prefix), name);
+  };
+  return { prefix, root, tarball, bin: (name) => join(prefix, 'bin', name), dispose };
 }
 
 async function npm(cwd: string, ...args: string[]): Promise<string> {
