@@ -65,7 +65,8 @@ export async function runAvalanchego(host: Host): Promise<void> {
   await host.writeFile('/etc/avalanchego/chains/C/config.json', JSON.stringify(C_CHAIN_CONFIG));
   await host.writeFile('/etc/systemd/system/avalanchego.service', UNIT_FILE);
   await host.sh('systemctl daemon-reload; systemctl enable -q --now avalanchego');
-  await host.must('systemd-run', '--unit', 'sender', 'sh', '-c', SENDER);
+  await host.writeFile('/opt/sender.sh', SENDER);
+  await host.must('systemd-run', '--unit', 'sender', 'sh', '/opt/sender.sh');
 }
 
 /** The C-Chain's height, by another request than the preset's. */

@@ -15,15 +15,17 @@ const avalanchego: Preset = {
         values: {
           avalanche_healthy: 'healthy',
           avalanche_peers: 'checks.network.message.connectedPeers',
-          // A chain reports no height while it bootstraps.
-          avalanche_c_height: { path: 'checks.C.message.engine.consensus.lastAcceptedHeight', default: 0 },
+          // The first report, which has no peers yet, lacks this list. That makes the node count as still starting.
+          avalanche_bootstrapping: { path: 'checks.bootstrapped.message', type: 'count' },
+          // A chain reports no height while it bootstraps. -1 is an unknown height; 0 would look like lost data.
+          avalanche_c_height: { path: 'checks.C.message.engine.consensus.lastAcceptedHeight', default: -1 },
         },
       },
       { get: '/ext/health/readiness', accept_statuses: [503], values: { avalanche_bootstrapped: 'healthy' } },
     ],
     // Its own checks include its minimum of peers. They fail until it has bootstrapped, which is not a fault.
     healthy_expression:
-      'metrics.avalanche_healthy == 1 || (metrics.avalanche_bootstrapped == 0 && metrics.avalanche_peers >= 1)',
+      'metrics.avalanche_healthy == 1 || (metrics.avalanche_bootstrapping > 0 ? metrics.avalanche_peers >= 1 : false)',
     synced_expression: 'metrics.avalanche_bootstrapped == 1',
     height_metric: 'avalanche_c_height',
   },
