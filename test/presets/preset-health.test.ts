@@ -3,6 +3,7 @@ import { PRESET_NAMES, PRESETS, type PresetName } from '@hoodcloud/contracts/pre
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { type JsonAnswer, type JsonRequest, JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { UPGRADED_CLIENTS } from '../e2e/real-clients/client-table.ts';
 import {
   type Answers,
   beacon,
@@ -169,9 +170,33 @@ it.each([
   expect(await read('cardano-node', { '/metrics': page })).toMatchObject({ ...OK, sync_status });
 });
 
-it('a preset claims exactly the real clients that the long test runs', () => {
+describe('an AvalancheGo that has restarted', () => {
+  const report = (C: object, bootstrapped: object, connectedPeers: number): Answers => ({
+    '/ext/health': new Raw(503, {
+      checks: { C, bootstrapped, network: { message: { connectedPeers } } },
+      healthy: false,
+    }),
+    '/ext/health/readiness': new Raw(503, { checks: { bootstrapped }, healthy: false }),
+  });
+
+  it('is neither degraded nor at height 0 before its checks have run', async () => {
+    const pending = { error: 'not yet run' };
+    const state = await read('avalanchego', report(pending, pending, 0));
+    expect(state).toMatchObject({ application_health: 'unknown', height: null });
+  });
+
+  it('is syncing at an unknown height while it bootstraps', async () => {
+    const C = { message: { engine: { consensus: {}, vm: null } } };
+    const state = await read('avalanchego', report(C, { message: ['11111111111111111111111111111111LpoYY'] }, 8));
+    expect(state).toMatchObject({ application_health: 'ok', sync_status: 'syncing', height: null });
+  });
+});
+
+it('a preset claims exactly the real clients that the long tests run', () => {
   const claimed = PRESET_NAMES.flatMap((name) => PRESETS[name].tested_with.map((client) => `${name}: ${client}`));
-  expect(claimed.sort()).toEqual(REAL_CLIENTS.map(({ preset, client }) => `${preset}: ${client}`).sort());
+  const probed = REAL_CLIENTS.map(({ preset, client }) => `${preset}: ${client}`);
+  const upgraded = UPGRADED_CLIENTS.flatMap(({ preset, runs }) => runs.map((client) => `${preset}: ${client}`));
+  expect(new Set(claimed)).toEqual(new Set([...probed, ...upgraded]));
 });
 
 it('an execution client without the net API is judged without its peers, but not after any other error', async () => {

@@ -96,7 +96,7 @@ systemctl restart ${unit}`);
   },
 };
 
-/** The evidence for the presets' `tested_with`. */
+/** With the clients of the upgrade test, the evidence for the presets' `tested_with`. */
 export const REAL_CLIENTS: readonly RealClient[] = [
   cosmosSdk,
   cometbft('v0.38.17'),

@@ -8,6 +8,7 @@ const answersSchema = z.record(z.string(), z.unknown());
 
 /** A client's `facts.yaml`. docs/guides/add-a-client.md explains the fields. */
 const factsSchema = z.strictObject({
+  ran: z.strictObject({ upgrade: z.string(), on: z.iso.date() }).optional(),
   read: z.strictObject({ source: z.string(), on: z.iso.date() }).optional(),
   tags: z.record(z.string(), z.iso.date().nullable()).default({}),
   latest: z.string().optional(),

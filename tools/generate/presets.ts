@@ -45,13 +45,15 @@ agent.yaml, where \`metrics\` is \`metrics_url\`.`,
   ),
   '## What was run and what was read',
   `"Run against" names the real clients that tests run with the preset. A preset without one rests on documentation and source code, so try it
-on one node first. No test downloads a release from its project: tags and file names were read from the source in the third column. Where that
+on one node first. The real clients ran on private chains. An upgrade to a changed copy or launcher runs the same code again, so it shows the stop,
+the swap and the health check, but no migration. No test downloads a release from its project: tags and file names were read from the source in the fourth column. Where that
 source is old, or is not the project's own, today's releases may differ. To correct or add a preset, see [add a client](../guides/add-a-client.md).`,
   table(
-    ['Preset', 'Run against', 'Releases read from', 'Read on', 'Latest release there'],
-    (await readPresetFacts()).map(({ name, preset, facts: { read, latest } }) => [
+    ['Preset', 'Run against', 'Upgraded and rolled back', 'Releases read from', 'Read on', 'Latest release there'],
+    (await readPresetFacts()).map(({ name, preset, facts: { ran, read, latest } }) => [
       code(name),
       preset.tested_with.join(', ') || 'not run',
+      ran === undefined ? '' : `${ran.upgrade}, on ${ran.on}`,
       read?.source ?? 'not read',
       read?.on ?? '',
       latest === undefined ? '' : code(latest),

@@ -42,6 +42,8 @@ export interface Surroundings {
 /** A real client on a private chain. Lab hosts have no route out, and no client is given a seed or a bootnode. */
 export interface UpgradedClient {
   readonly preset: PresetName;
+  /** As in the preset's `tested_with`. */
+  readonly runs: readonly string[];
   readonly unit: string;
   /** What discovery must find. */
   readonly found: { readonly chain: string; readonly type: string; readonly version: RegExp };
@@ -70,6 +72,7 @@ const cometHeight = ({ ip }: Host): Promise<number> => height(`http://${ip}:2665
 export const UPGRADED_CLIENTS: readonly UpgradedClient[] = [
   {
     preset: 'cosmos-sdk',
+    runs: ['a Cosmos SDK v0.54 chain'],
     unit: 'forkd',
     found: { chain: 'forkd-1', type: 'validator', version: /^v1$/ },
     upgradeFlags: ['--github', 'example/forkd'],
@@ -81,6 +84,7 @@ export const UPGRADED_CLIENTS: readonly UpgradedClient[] = [
   },
   {
     preset: 'cometbft',
+    runs: ['CometBFT v0.38.17', 'CometBFT v0.38.21'],
     unit: 'cometbft',
     found: { chain: 'comet-1', type: 'validator', version: /^v0\.38\.17$/ },
     nextVersion: '0.38.21',
@@ -98,6 +102,7 @@ systemctl start cometbft`);
   },
   {
     preset: 'geth',
+    runs: ['geth v1.16.9', 'geth v1.17.10'],
     unit: 'geth',
     found: { chain: 'ethereum-dev', type: 'full', version: /^v1\.16\.9$/ },
     isSigned: true,
@@ -109,6 +114,7 @@ systemctl start cometbft`);
   },
   {
     preset: 'litecoin-core',
+    runs: ['Litecoin Core 0.21'],
     unit: 'litecoind',
     found: { chain: 'litecoin-regtest', type: 'full', version: /^v0\.21\./ },
     isSigned: true,
@@ -120,6 +126,7 @@ systemctl start cometbft`);
   },
   {
     preset: 'monero',
+    runs: ['Monero 0.18'],
     unit: 'monerod',
     found: { chain: 'monero-regtest', type: 'full', version: /^v0\.18\.\d+\.\d+$/ },
     isSigned: true,
@@ -131,6 +138,7 @@ systemctl start cometbft`);
   },
   {
     preset: 'avalanchego',
+    runs: ['AvalancheGo v1.13.5'],
     unit: 'avalanchego',
     found: { chain: 'avalanche-local', type: 'full', version: /^v1\.13\.5$/ },
     // Every node has a staking key, so discovery asks.
@@ -145,6 +153,7 @@ systemctl start cometbft`);
   // Both releases of Lodestar are launchers of the same npm package. Each row names its chain to keep the rollouts apart.
   {
     preset: 'lodestar',
+    runs: ['Lodestar v1.5.1'],
     unit: 'beacon',
     found: { chain: 'beacon-dev', type: 'full', version: /^v1\.5\.1$/ },
     joinFlags: '--chain beacon-dev',
@@ -162,6 +171,7 @@ systemctl start cometbft`);
   },
   {
     preset: 'lodestar-validator',
+    runs: ['Lodestar v1.5.1'],
     unit: 'validator',
     found: { chain: 'validator-dev', type: 'validator', version: /^v1\.5\.1$/ },
     joinFlags: '--chain validator-dev',

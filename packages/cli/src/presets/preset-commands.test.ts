@@ -15,7 +15,16 @@ it('lists every preset with its evidence, without a control plane', async () => 
   const items: { name: string; evidence: string }[] = JSON.parse((await preset('list', '--output', 'json')).out);
   expect(items.map(({ name }) => name)).toEqual(PRESET_NAMES);
   const real = items.filter(({ evidence }) => evidence === 'real_client').map(({ name }) => name);
-  expect(real).toEqual(['cometbft', 'cosmos-sdk', 'geth', 'litecoin-core']);
+  expect(real).toEqual([
+    'avalanchego',
+    'cometbft',
+    'cosmos-sdk',
+    'geth',
+    'litecoin-core',
+    'lodestar',
+    'lodestar-validator',
+    'monero',
+  ]);
 });
 
 it('shows what a host needs, the hazards, and defaults that can be pasted into a profile', async () => {

@@ -50,7 +50,7 @@ it.each([
 });
 
 it('says that progress is not checked on an Avalanche node without a C-Chain', async () => {
-  const values = [{ name: 'avalanche_c_height', path: 'checks.C.height', type: 'number', fallback: 0 }];
+  const values = [{ name: 'avalanche_c_height', path: 'checks.C.height', type: 'number', fallback: -1 }];
   const healthProbes = create(HealthProbesSchema, { probes: [{ endpoint: 'rpc', path: '/ext/health', values }] });
   expect(await check('avalanchego', '', {}, { healthProbes })).toContain('its progress is not checked');
 });

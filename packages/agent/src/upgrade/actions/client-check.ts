@@ -99,14 +99,16 @@ function requireFilesInUse(
   );
 }
 
-/** Where a missing height counts as 0, nothing else would say that the health check cannot see progress. */
+/** Where a missing height has a default, nothing else would say that the health check cannot see progress. */
 async function heightNotes(
   { health: { height_metric = '' } }: Preset,
   { probes, healthProbes }: ClientCheck,
 ): Promise<string[]> {
   const probe = probeOf(height_metric, healthProbes?.probes ?? []);
   const rule = probe?.values.find(({ name }) => name === height_metric);
-  if (!probe || rule?.fallback !== 0 || (await probes?.readHeight(height_metric, [probe], TIMEOUT_MS)) !== 0) return [];
+  if (!probe || rule?.fallback === undefined) return [];
+  const reading = await probes?.read({ metricNames: [height_metric], probes: [probe], probeTimeoutMs: TIMEOUT_MS });
+  if (reading?.samples.find(({ name }) => name === height_metric)?.value !== rule.fallback) return [];
   return [
     `the node reports no height at ${rule.path}, so its progress is not checked and no height can start an upgrade. If it follows another chain, set health.probes and health.height_metric in the profile`,
   ];

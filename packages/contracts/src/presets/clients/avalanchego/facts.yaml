@@ -1,3 +1,6 @@
+ran:
+  upgrade: v1.13.5 to a changed copy
+  on: 2026-12-27
 read:
   source: ava-labs/avalanchego@1cf1fc3d17 of 2026-08-22
   on: 2026-12-27
@@ -28,6 +31,7 @@ answers:
       body:
         checks:
           C: { message: { engine: { consensus: { lastAcceptedHeight: 4096 }, vm: null } } }
+          bootstrapped: { message: [] }
           network: { message: { connectedPeers: 8 } }
         healthy: true
     /ext/health/readiness: { http_status: 200, body: { checks: {}, healthy: true } }
@@ -37,6 +41,7 @@ answers:
       body:
         checks:
           C: { message: { engine: { consensus: { lastAcceptedHeight: 4096 }, vm: null } } }
+          bootstrapped: { message: [11111111111111111111111111111111LpoYY] }
           network: { message: { connectedPeers: 8 } }
         healthy: false
     /ext/health/readiness: { http_status: 503, body: { checks: {}, healthy: false } }
@@ -46,6 +51,7 @@ answers:
       body:
         checks:
           C: { message: { engine: { consensus: { lastAcceptedHeight: 4096 }, vm: null } } }
+          bootstrapped: { message: [] }
           network: { message: { connectedPeers: 0 } }
         healthy: false
     /ext/health/readiness: { http_status: 200, body: { checks: {}, healthy: true } }

@@ -4,7 +4,7 @@ const avalanchego: Preset = {
   title: 'AvalancheGo',
   binary: 'avalanchego',
   chain_data: { paths: ['db', 'chainData'] },
-  tested_with: [],
+  tested_with: ['AvalancheGo v1.13.5'],
   node_types: NODE_TYPES,
   endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, on port 9650. Give the URL no path.' }],
   health: {

@@ -12,6 +12,13 @@ tags:
   10.6.2: 2026-02-11
   leios-prototype-demo-202511: 2025-12-03
 latest: 11.0.1
+files:
+  - cardano-node-11.0.1-linux-amd64.tar.gz
+  - cardano-node-11.0.1-linux-arm64.tar.gz
+  - cardano-node-11.0.1-macos-arm64.tar.gz
+  - cardano-node-11.0.1-sha256sums.txt
+banners:
+  cardano-node 11.0.1 - linux-x86_64 - ghc-9.6: 11.0.1
 answers:
   healthy:
     /metrics: |

@@ -1,3 +1,6 @@
+ran:
+  upgrade: v0.38.17 to v0.38.21
+  on: 2026-12-27
 read:
   source: cometbft/cometbft@5bba72c14f of 2026-08-04
   on: 2026-12-27

@@ -8,7 +8,7 @@ export const DOUBLE_SIGN_CHECK =
 export const cometbft: Preset = {
   title: 'CometBFT',
   binary: 'cometbft',
-  tested_with: ['CometBFT v0.38.17', 'CometBFT v1.0.1'],
+  tested_with: ['CometBFT v0.38.17', 'CometBFT v0.38.21', 'CometBFT v1.0.1'],
   node_types: NODE_TYPES,
   endpoints: [
     { name: 'rpc', required: true, how_to_enable: 'On by default: laddr under [rpc] in config.toml, port 26657.' },

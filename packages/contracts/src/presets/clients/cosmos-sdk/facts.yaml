@@ -1,1 +1,4 @@
+ran:
+  upgrade: between two builds of a test chain
+  on: 2026-12-27
 answers: comet

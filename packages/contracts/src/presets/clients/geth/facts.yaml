@@ -1,3 +1,6 @@
+ran:
+  upgrade: v1.16.9 to v1.17.10
+  on: 2026-12-27
 read:
   source: ethereum/go-ethereum@02b73d4ea7 of 2026-08-20
   on: 2026-12-27

@@ -1,3 +1,6 @@
+ran:
+  upgrade: v0.21.2.1 to a changed copy
+  on: 2026-12-27
 read:
   source: litecoin-project/litecoin@d8c8adc0b4 of 2026-05-05
   on: 2026-12-27

@@ -1,3 +1,6 @@
+ran:
+  upgrade: v1.5.1 to a changed launcher
+  on: 2026-12-27
 read:
   source: ChainSafe/lodestar@6de0736274 of 2024-10-25
   on: 2026-12-27

@@ -7,6 +7,7 @@ const lodestar: Preset = {
   ...beaconNode('On by default, on port 9596.', LODESTAR_KEYS),
   title: 'Lodestar',
   binary: 'lodestar',
+  tested_with: ['Lodestar v1.5.1'],
   chain_data: { paths: ['chain-db'], exclude: ['peerstore'] },
   releases: {
     github: 'ChainSafe/lodestar',
@@ -20,6 +21,6 @@ const lodestar: Preset = {
   hazards: ['With --doppelgangerProtection, validators miss about 2 epochs after each start.'],
 };
 
-const lodestarValidator: Preset = validatorOf(lodestar, LODESTAR_KEYS);
+const lodestarValidator: Preset = { ...validatorOf(lodestar, LODESTAR_KEYS), tested_with: lodestar.tested_with };
 
 export const presets = { lodestar, 'lodestar-validator': lodestarValidator } as const;

@@ -1,3 +1,6 @@
+ran:
+  upgrade: v0.18.0.0 to a changed copy
+  on: 2026-12-27
 read:
   source: monero-project/monero@0aa9c51bd of 2026-08-20
   on: 2026-12-27

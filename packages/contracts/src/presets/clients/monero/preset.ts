@@ -7,7 +7,7 @@ const monero: Preset = {
   title: 'Monero',
   binary: 'monerod',
   chain_data: { paths: ['lmdb', '*/lmdb'] },
-  tested_with: [],
+  tested_with: ['Monero 0.18'],
   node_types: NODE_TYPES,
   endpoints: [
     {
