@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Command } from '../facts/host-facts.ts';
 import { UNKNOWN } from './shell-words.ts';
 
@@ -12,8 +12,11 @@ export function environmentKey(env: Command['env']): string {
   return digests.get(env) ?? JSON.stringify(env);
 }
 
-interface Assigned {
+interface Moment {
   readonly step: number;
+}
+
+interface Assigned extends Moment {
   readonly words: readonly string[];
   readonly digest: bigint;
 }
@@ -21,6 +24,15 @@ interface Assigned {
 /** The variables of a script with their earlier values, so that its commands share them instead of each having a copy. */
 export class ScriptVariables {
   readonly #history = new Map<string, Assigned[]>();
+  readonly #view: ProxyHandler<Moment> = {
+    get: (moment, name) => this.#valueAt(moment, name),
+    has: (moment, name) => this.#valueAt(moment, name) !== undefined,
+    ownKeys: (moment) => [...this.#history.keys()].filter((name) => this.#valueAt(moment, name) !== undefined),
+    getOwnPropertyDescriptor: (moment, name) => {
+      const value = this.#valueAt(moment, name);
+      return value === undefined ? undefined : { value, enumerable: true, configurable: true };
+    },
+  };
   #step = 0;
   #digest = 0n;
   #expanded = 0;
@@ -34,37 +46,25 @@ export class ScriptVariables {
   }
 
   set(name: string, words: readonly string[]): void {
-    const history = this.#history.get(name) ?? [];
-    const digest = createHash('sha256')
-      .update(`${name}=${words.join(' ')}`)
-      .digest()
-      .readBigUInt64BE();
-    this.#digest ^= digest ^ (history.at(-1)?.digest ?? 0n);
-    history.push({ step: ++this.#step, words, digest });
-    this.#history.set(name, history);
+    const history = this.#history.get(name);
+    const digest = hash('sha256', `${name}=${words.join(' ')}`, 'buffer').readBigUInt64BE();
+    this.#digest ^= digest ^ (history?.at(-1)?.digest ?? 0n);
+    const assigned = { step: ++this.#step, words, digest };
+    if (history === undefined) this.#history.set(name, [assigned]);
+    else history.push(assigned);
   }
 
   /** A read-only view of the present values, which later assignments do not change. */
   environment(): Command['env'] {
-    const now = this.#step;
-    const read = (name: string | symbol): string | undefined =>
-      this.#history
-        .get(String(name))
-        ?.findLast(({ step }) => step <= now)
-        ?.words.join(' ');
-    const env = new Proxy(
-      {},
-      {
-        get: (_, name) => read(name),
-        has: (_, name) => read(name) !== undefined,
-        ownKeys: () => [...this.#history.keys()].filter((name) => read(name) !== undefined),
-        getOwnPropertyDescriptor: (_, name) => {
-          const value = read(name);
-          return value === undefined ? undefined : { value, enumerable: true, configurable: true };
-        },
-      },
-    );
+    const env = new Proxy({ step: this.#step }, this.#view) as object as Command['env'];
     digests.set(env, String(this.#digest));
     return env;
+  }
+
+  #valueAt({ step }: Moment, name: string | symbol): string | undefined {
+    return this.#history
+      .get(String(name))
+      ?.findLast((assigned) => assigned.step <= step)
+      ?.words.join(' ');
   }
 }

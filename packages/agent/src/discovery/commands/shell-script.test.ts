@@ -18,3 +18,12 @@ it('follows 10,000 statements, and no part of a longer script', async () => {
   expect(await commands('geth\n'.repeat(10_000))).toHaveLength(10_000);
   expect(await commands('geth\n'.repeat(10_001))).toEqual([]);
 });
+
+it.each([
+  ['cat <<END-1\na\nEND-1', 'geth'],
+  ['cat <<<word', 'geth'],
+  ['((a = b << c))', 'geth'],
+  ['cat <<EOF', 'cat'],
+])('after %j and geth, the last program is %s', async (script, program) => {
+  expect((await commands(`${script}\ngeth\n`)).at(-1)?.argv[0]).toBe(program);
+});

@@ -8,8 +8,10 @@ const SUBSTITUTION = String.raw`\$\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)|\x60[
 const VARIABLE = String.raw`\$\{(?:[^{}]|\{[^{}]*\})*\}|\$(?:[A-Za-z_]\w*|[\d@*#?$!])`;
 const DOUBLE_QUOTED = String.raw`"(?:\\[^]|${SUBSTITUTION}|(?!${SUBSTITUTION})[^"\\])*"`;
 const PART = String.raw`'[^']*'|${DOUBLE_QUOTED}|${SUBSTITUTION}|${VARIABLE}|\\[^]`;
+/** Not a here-string or a shift. One that is never closed takes the rest of the script, as it does in a shell. */
+const HERE_DOCUMENT = String.raw`(?<!<)<<-?[ \t]*['"]?(?!\d|.{0,80}\)\))(?<end>\w[\w.-]*)[^]*?(?:\n[ \t]*\k<end>$|(?![^]))`;
 const TOKEN = new RegExp(
-  String.raw`#.*|(<<-?[ \t]*['"]?(?<end>\w+)['"]?[^]*?\n\s*\k<end>$|\d*(?:&>|[<>])[>&]?[ \t]*[^\s;|&()]*)|` +
+  String.raw`#.*|(${HERE_DOCUMENT}|\d*(?:&>|[<>])[>&]?[ \t]*[^\s;|&()]*)|` +
     String.raw`(?<separator>[\n;&|()])|(?<word>(?:${PART}|[^\s;&|()<>'"\\])+)`,
   'gm',
 );
