@@ -19,7 +19,7 @@ export type Read = () => unknown;
 /** The time limit is out of the way, so that a busy machine cannot reach it before the limit that is measured. */
 export const renderer = new GoTemplateRenderer(600_000);
 
-const lines = (count: number, line: (n: number) => string) =>
+export const lines = (count: number, line: (n: number) => string): string =>
   Array.from({ length: count }, (_, n) => line(n)).join('\n');
 const hash = (n: number) => String(n).padStart(64, 'a');
 const YEAR = { timeZone: 'UTC', matching: null, after: Date.UTC(2027, 0), before: Date.UTC(2028, 0) };
@@ -45,7 +45,9 @@ function calendar(events: number, start: string, rule: string): Read {
 }
 
 /** Name, a part of the expected message, and what makes the input. */
-export function overLimitInputs(folder: string): [string, string, () => Read | Promise<Read>][] {
+export type OverLimit = [string, string, () => Read | Promise<Read>];
+
+export function overLimitInputs(folder: string): OverLimit[] {
   const huge = join(folder, 'huge.yaml');
   writeFileSync(huge, '');
   truncateSync(huge, 3 * 2 ** 30);
@@ -90,7 +92,9 @@ export function overLimitInputs(folder: string): [string, string, () => Read | P
 }
 
 /** Name, the usual number of entries, and what makes an input with a given number. */
-export function ordinaryInputs(): [string, number, (count: number) => Read][] {
+export type Ordinary = [string, number, (count: number) => Read];
+
+export function ordinaryInputs(): Ordinary[] {
   return [
     ['profile', 20, (count) => profile(profileText(count))],
     ['policies', 10, policies],

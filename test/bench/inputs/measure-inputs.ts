@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { GCProfiler, getHeapStatistics } from 'node:v8';
+import { ordinaryHostInputs, overLimitHostInputs } from './host-input-cases.ts';
 import { ordinaryInputs, overLimitInputs, type Read, renderer } from './input-cases.ts';
 
 // Usage: node --expose-gc measure-inputs.ts refusals|growth. Prints its results as JSON.
@@ -21,7 +22,7 @@ export interface Growth {
 }
 
 /** Small inputs take microseconds, so they get more rounds. */
-const ROUNDS = { least: 5, most: 100, untilCpuMs: 500 };
+const ROUNDS = { least: 5, most: 100, untilCpuMs: 600 };
 
 interface Cost {
   readonly cpuMs: number;
@@ -54,7 +55,7 @@ async function costOf(read: Read): Promise<Cost> {
 
 async function refusals(folder: string): Promise<Refusal[]> {
   const results: Refusal[] = [];
-  for (const [name, message, prepare] of overLimitInputs(folder)) {
+  for (const [name, message, prepare] of [...overLimitHostInputs(folder), ...overLimitInputs(folder)]) {
     const read = await prepare();
     globalThis.gc?.();
     let outcome = 'it was accepted';
@@ -71,16 +72,16 @@ async function refusals(folder: string): Promise<Refusal[]> {
   return results;
 }
 
-async function growths(): Promise<Growth[]> {
+async function growths(folder: string): Promise<Growth[]> {
   const results: Growth[] = [];
-  for (const [name, usualSize, ofSize] of ordinaryInputs()) {
+  for (const [name, usualSize, ofSize] of [...ordinaryInputs(), ...ordinaryHostInputs(folder)]) {
     const [usual, large] = [ofSize(usualSize), ofSize(usualSize * 10)];
     const tenUsual = async () => {
       for (let time = 0; time < 10; time += 1) await usual();
     };
     globalThis.gc?.();
     const [ofTenUsual, ofLarge]: [Cost[], Cost[]] = [[], []];
-    const spentMs = () => ofLarge.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
+    const spentMs = () => [...ofTenUsual, ...ofLarge].reduce((sum, { cpuMs }) => sum + cpuMs, 0);
     while (ofLarge.length < ROUNDS.least || (ofLarge.length < ROUNDS.most && spentMs() < ROUNDS.untilCpuMs)) {
       ofTenUsual.push(await costOf(tenUsual));
       ofLarge.push(await costOf(large));
@@ -93,7 +94,7 @@ async function growths(): Promise<Growth[]> {
 
 const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-inputs-'));
 try {
-  console.log(JSON.stringify(process.argv[2] === 'refusals' ? await refusals(folder) : await growths()));
+  console.log(JSON.stringify(process.argv[2] === 'refusals' ? await refusals(folder) : await growths(folder)));
 } finally {
   await renderer.close();
   rmSync(folder, { recursive: true });
