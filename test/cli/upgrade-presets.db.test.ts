@@ -1,7 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { create } from '@bufbuild/protobuf';
 import { PRESETS } from '@hoodcloud/contracts/presets/presets';
+import { ArtifactKind, ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
+import { upsertComponents } from '@hoodcloud/controlplane/health/component-store';
 import { GpgSigner } from '@hoodcloud/testkit/gpg-signer';
 import { packFiles } from '@hoodcloud/testkit/release-files';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -121,4 +124,25 @@ it('downgrades only to a version that was named, never to "latest"', async () =>
 it.each(['1.0', 'v1.0.0'])('sees that nodes run %s of a project that publishes two numbers', async (version) => {
   const chain = await rig.chain({ binary: { releases: { versions: { two_numbers_from: 1 } } } });
   expect((await rig.hoodctl(['upgrade', chain, version])).out).toContain('Nothing to do');
+});
+
+it('looks for the next image where the containers got theirs, also after an upgrade has dropped the tag', async () => {
+  const chain = await rig.chain();
+  const { db } = rig.api.database;
+  const node = await db
+    .selectFrom('nodes')
+    .select('id')
+    .where('chain_profile_id', '=', chain)
+    .executeTakeFirstOrThrow();
+  const name = `${new URL(rig.github.origin).host}/org/node`;
+  const container = { binaryName: 'cometbft', runtimeType: RuntimeType.DOCKER, artifactKind: ArtifactKind.IMAGE };
+  for (const image of [`${name}:0.9.0-alpine`, `${name}@sha256:${'a'.repeat(64)}`]) {
+    await upsertComponents(db, [
+      { nodeId: node.id, components: [create(ComponentReportSchema, { ...container, image })] },
+    ]);
+  }
+  const manifest = Buffer.from('{"schemaVersion":2}');
+  rig.github.file('/v2/org/node/manifests/2.0.0-alpine', manifest);
+  const { err } = await rig.hoodctl(['upgrade', chain, 'v2.0.0', '--allow-http']);
+  expect(err).toContain(`${name}@sha256:${sha256(manifest)}`);
 });

@@ -100,6 +100,7 @@ export async function reportOn(
     ...(memory !== null && { memoryBytes: BigInt(memory) }),
     runningChecksum: status.runningChecksum ?? '',
     installedChecksum: status.installedChecksum ?? '',
+    image: status.image ?? '',
     metrics: metrics.samples.map((sample) => ({ ...sample })),
     metricsError: metrics.error,
     valueErrors: metrics.valueErrors,

@@ -9,6 +9,7 @@ import {
   type ReleaseSettingsView,
   releaseSettingsSchema,
 } from '@hoodcloud/contracts/http/stored-manifests';
+import { imageTemplateOf } from '@hoodcloud/domain/release/find/image-template';
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
@@ -100,15 +101,31 @@ async function requireChain(source: ChainFiles, id: string): Promise<ChainFiles>
   return chains;
 }
 
+async function runningImage(db: Db, chain: string, binary: string): Promise<string | null> {
+  const rows = await db
+    .selectFrom('node_components as c')
+    .innerJoin('nodes as n', 'n.id', 'c.node_id')
+    .select('c.image')
+    .distinct()
+    .where('n.chain_profile_id', '=', chain)
+    .where('n.removed_at', 'is', null)
+    .where('n.state', 'not in', ['terminating', 'terminated'])
+    .where('c.binary_name', '=', binary)
+    .where('c.artifact_kind', '=', 'image')
+    .execute();
+  return imageTemplateOf(rows.map(({ image }) => image));
+}
+
 async function releaseSettings(parts: ManifestRouteParts, id: string, binary: string): Promise<ReleaseSettingsView> {
   const chains = await requireChain(parts.chains, id);
   const component = (await chains.profile(id)).profile.binaries.find(({ name }) => name === binary);
   if (component === undefined) throw notFound('component', binary);
   const runtime = await chains.runtime(id);
+  const image = component.releases?.image ?? (await runningImage(parts.db, id, binary));
   const signatures = runtime?.binaries[binary]?.signatures ?? runtime?.signatures;
   const rules = await chains.trustRules(id, binary);
   return {
-    releases: component.releases ?? {},
+    releases: { ...component.releases, ...(image !== null && { image }) },
     signatures:
       signatures?.policy === 'required'
         ? { public_keys: signatures.public_keys, threshold: signatures.threshold ?? 1 }

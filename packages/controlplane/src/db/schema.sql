@@ -405,6 +405,7 @@ create table node_components (
   local_keys text[],
   checkpoints jsonb default '[]'::jsonb not null,
   host_changes text[] default '{}'::text[] not null,
+  image text,
   constraint node_components_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_components_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_components_artifact_kind_check CHECK (((artifact_kind)::text = ANY ((ARRAY['file'::character varying, 'image'::character varying])::text[]))),

@@ -50,12 +50,14 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
   await sql`
     insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid, checkpoints,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
-           crashed, other_instances, health_error, halt_height, halt_plan, health, local_keys, fork_schedule, host_changes)
+           crashed, other_instances, health_error, halt_height, halt_plan, health, local_keys, fork_schedule, host_changes,
+           image)
     select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
            binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int, checkpoints jsonb,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
-           halt_height bigint, halt_plan text, health text, local_keys text[], fork_schedule jsonb, host_changes text[])
+           halt_height bigint, halt_plan text, health text, local_keys text[], fork_schedule jsonb, host_changes text[],
+           image text)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
@@ -73,6 +75,9 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
               || old.restart_times)[1:${RESTARTS_KEPT}]
       end,
       checkpoints = excluded.checkpoints, host_changes = excluded.host_changes,
+      -- An upgrade may pin the image by its digest alone. The earlier tag still shows how tags are spelled.
+      image = case when starts_with(old.image, split_part(excluded.image, '@', 1) || ':') then old.image
+                   else excluded.image end,
       updated_at = now()`.execute(tx);
 }
 
@@ -118,6 +123,7 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     config_checksums: report.configChecksums,
     checkpoints: checkpointViews(report),
     crashed: report.crashed,
+    image: storableText(report.image, 400) || null,
     host_changes: report.hostChanges.slice(0, 20).map((text) => storableText(text, 1000)),
     other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
     health: judged?.health ?? null,

@@ -191,6 +191,8 @@ export interface RuntimeStatus {
   readonly runningChecksum: string | null;
   /** `sha256:<hex>` of the installed file or digest of the container's image; null when nothing is installed. */
   readonly installedChecksum: string | null;
+  /** A container's image reference, if it is known to come from a registry. */
+  readonly image?: string;
   /**
    * The node exited on its own, even if its wrapper lives on, and has not been stopped or started since. An upgrade
    * starts it again.

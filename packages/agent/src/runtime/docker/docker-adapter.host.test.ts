@@ -22,7 +22,7 @@ const SAMPLES: Readonly<Record<string, RegExp>> = {
   layer: /never go backwards/,
   steps: /runs hooks in the old image/,
   compose: /has one container after an upgrade/,
-  status: /has crashed when it exited|names its copy|a busy Docker/,
+  status: /has crashed when it exited|names its copy|a busy Docker|is named only if/,
   preflight: /refuses one that cannot run|the uid changes/,
 };
 

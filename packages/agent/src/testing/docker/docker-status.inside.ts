@@ -112,3 +112,14 @@ describe('a container that runs', () => {
     expect(await policy()).toBe('unless-stopped');
   });
 });
+
+describe("a container's image", () => {
+  it('is named only if it came from that repository', async () => {
+    await node.run(v1.url);
+    expect((await status()).image).toBe(v1.url);
+    await sh(`docker rm -f ${NODE}; docker tag ${v1.url} local/node:1.0`);
+    await node.run('local/node:1.0');
+    expect((await status()).image).toBeUndefined();
+    await sh(`docker rm -f ${NODE}; docker rmi local/node:1.0`);
+  });
+});

@@ -308,6 +308,7 @@ export interface NodeComponentsTable {
   local_keys: string[] | null;
   checkpoints: Generated<unknown>;
   host_changes: Generated<string[]>;
+  image: string | null;
 }
 
 export interface NodeConfigStateTable {

@@ -7,6 +7,7 @@ import { eventsOfRun } from '../api/container-events.ts';
 import { containerLog } from '../api/container-log.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { DockerError, hasStatus } from '../api/docker-error.ts';
+import { parsePinned, withoutTag } from '../api/image-reference.ts';
 import type { ExitRecord } from './container-exit.ts';
 import type { ContainerHold } from './container-hold.ts';
 import { containerState, healthCheckOf } from './container-state.ts';
@@ -76,7 +77,17 @@ export class ContainerService {
       restarts: view?.RestartCount ?? 0,
       runningChecksum: alive ? installedChecksum : null,
       installedChecksum,
+      ...(view !== null && (await this.#wasPulled(view)) && { image: String(view.Config.Image) }),
     };
+  }
+
+  /** In a registry, the name of a local build may belong to a stranger. */
+  async #wasPulled({ Config, Image }: ContainerView): Promise<boolean> {
+    const named = String(Config.Image ?? '');
+    if (parsePinned(named) !== null) return true;
+    const digests = ((await this.#engine.image(Image))?.RepoDigests ?? []).map(parsePinned);
+    // The containerd image store also gives a local build a digest, which is its ID.
+    return digests.some((one) => one?.repository === withoutTag(named) && one.digest !== Image);
   }
 
   /** Also holds a container that was removed, as by `compose down`, because a rollback recreates it. */

@@ -1318,6 +1318,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: repeated string host_changes = 85;
    */
   hostChanges: string[];
+
+  /**
+   * A container's image reference, if it is known to come from a registry. Agents before 0.3.0 never send it.
+   *
+   * @generated from field: string image = 115;
+   */
+  image: string;
 };
 
 /**
