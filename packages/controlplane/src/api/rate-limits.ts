@@ -37,6 +37,8 @@ export async function limitRates(api: FastifyInstance, requestsPerMinute: number
 export async function refuseUnderPressure(api: FastifyInstance): Promise<void> {
   await api.register(underPressure, {
     maxEventLoopDelay: MOST_DELAY_MS,
+    // A sample without a tick counts as an infinite delay. With the default of 1 s, one short stall would shed requests.
+    sampleInterval: RETRY_AFTER_SECONDS * 1000,
     retryAfter: RETRY_AFTER_SECONDS,
     pressureHandler: (_request, reply) => {
       reply.header('retry-after', RETRY_AFTER_SECONDS);
