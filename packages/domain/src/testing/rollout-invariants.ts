@@ -178,7 +178,7 @@ function checkSummary(
   }
   const skipped = rows.filter((row) => row.status === 'skipped');
   if (code !== 'all_nodes_ended' || skipped.length === 0) return;
-  // Nothing starts after a cancel, so a retry that bypassed the API's refusal is not owed. Its node must still be counted.
+  // Nothing starts after a cancel, so an earlier retry is no longer owed. Its node must still be counted.
   const owesRetry = effectiveControls(controls).cancel === null && skipped.some(wantsAttempt);
   coverage.hold('skips_are_reported', params.not_upgraded === skipped.length && !owesRetry, seen);
 }

@@ -1,6 +1,6 @@
 import type { ChainFacts } from '../health/chain-facts.ts';
 import { askedNodes } from '../rollout/decide/asked-nodes.ts';
-import { evaluateAttemptStart } from '../rollout/decide/attempt-start.ts';
+import { evaluateAttemptStart, selectAtStart } from '../rollout/decide/attempt-start.ts';
 import { controlFacts, controlVerdict } from '../rollout/decide/control-verdict.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
 import { silentAttempts } from '../rollout/decide/silent-attempts.ts';
@@ -185,7 +185,9 @@ export class RolloutWorld {
       this.#leaveOut(row, 'agent_offline');
       return 'skipped';
     }
-    if (!mayBegin(row)) {
+    // The control plane checks every start again. That is slow here, and matters only once a retry has voided an offer.
+    const isRetried = controls.some(({ kind }) => kind === 'retry');
+    if ((isRetried && selectAtStart(this.snapshot(), [row], now).length === 0) || !mayBegin(row)) {
       this.#change(row.nodeId, { offeredAt: null });
       return 'nothing';
     }

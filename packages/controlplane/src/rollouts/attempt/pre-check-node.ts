@@ -121,7 +121,7 @@ async function beginEligible(
     if (!(await endAtOnce(tx, rollout, start, obstacles.get(start.ref.nodeId) ?? null))) eligible.push(start);
   }
   const rows = eligible.map(({ row }) => row);
-  const reserved = await reserveStarts(tx, sources.chains, rows);
+  const reserved = await reserveStarts(tx, sources.chains, rollout, rows);
   for (const { ref } of eligible) if (!reserved.has(ref.nodeId)) await withdrawOffer(tx, ref);
   const starting = eligible.filter(({ ref }) => reserved.has(ref.nodeId));
   if (rollout.direction === 'upgrade') await selectHostComponents(tx, sources, rollout, [...reserved]);

@@ -127,3 +127,17 @@ describe('slots of a disruption budget', () => {
     expect(answers).toEqual(['go', 'go', 'nothing_to_do']);
   });
 });
+
+it.each([
+  ['upgrade', { max_in_flight: 2 }],
+  ['rollback', { batch_size: 2 }],
+])('%s: retries, which start without an offer, keep to %o', async (direction, limit) => {
+  const { rolloutId, nodeIds } = await offered(`retried-${direction}`, 6, { direction, ...limit });
+  await database.pool.query(
+    `update rollout_nodes set status = 'in_progress', upgrade_phase = 'PREPARING' where rollout_id = '${rolloutId}';
+     update rollout_nodes set status = 'failed', attempt_direction = '${direction}', attempt_count = 2,
+            requested_attempt = 3, offered_at = null where rollout_id = '${rolloutId}'`,
+  );
+  await Promise.all(nodeIds.map((nodeId) => preCheckNode(database.db, SOURCES, { rolloutId, nodeId, attempt: 3 })));
+  expect((await statusesOf([rolloutId])).filter(({ status }) => status === 'in_progress')).toHaveLength(2);
+});

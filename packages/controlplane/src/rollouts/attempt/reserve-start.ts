@@ -1,15 +1,13 @@
 import { budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
-import { purposeOf } from '@hoodcloud/domain/rollout/gates/start-gate';
-import { selectStarts } from '@hoodcloud/domain/rollout/gates/start-gates';
-import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
+import { selectAtStart } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { databaseNow } from '../../db/database-clock.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
-import type { RolloutNodeRow } from '../store/rollout-row.ts';
+import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 
 /**
  * The ids of those nodes of a rollout that may start now. Every start gate is re-evaluated with fresh facts, under the
@@ -20,16 +18,19 @@ import type { RolloutNodeRow } from '../store/rollout-row.ts';
 export async function reserveStarts(
   db: Db,
   chains: ChainLimits,
+  rollout: RolloutRow,
   rows: readonly RolloutNodeRow[],
 ): Promise<Set<string>> {
   const only = rows.map(({ node_id }) => node_id);
-  if (rows[0] === undefined || (await lockLimits(db, chains, only)) === 'changed') return new Set();
+  if (only.length === 0) return new Set();
+  // Retries start without an offer, so several at once would each see the same free slots.
+  if (rollout.max_in_flight !== null || rollout.direction === 'rollback') {
+    await sql`select pg_advisory_xact_lock(hashtextextended(${`in_flight/${rollout.id}`}, 0))`.execute(db);
+  }
+  if ((await lockLimits(db, chains, only)) === 'changed') return new Set();
   const now = await databaseNow(db);
-  const snapshot = await loadRolloutSnapshot(db, rows[0].rollout_id, chains, new Date(now), { only });
-  if (!snapshot) return new Set();
-  const candidates = rows.map(nodeFacts).map((row) => ({ row, purpose: purposeOf(row) }));
-  const { chosen } = selectStarts(candidates, { ...decisionContext(snapshot, now), offered: [] }, [], rows.length);
-  return new Set(chosen.map(({ nodeId }) => nodeId));
+  const snapshot = await loadRolloutSnapshot(db, rollout.id, chains, new Date(now), { only });
+  return new Set(snapshot ? selectAtStart(snapshot, rows.map(nodeFacts), now) : []);
 }
 
 /**

@@ -50,19 +50,21 @@ export function factsOfGroups(groups: readonly NodeFactsRow[]): RolloutNodeFacts
 }
 
 /**
- * The rows that the gates need to start some nodes: their own, one node that has started, and, if `max_in_flight` is set,
- * those in flight. Without a limit, each of 10,000 starts could otherwise read 10,000 rows.
+ * The rows that the gates need to start some nodes: their own, one node that has started, and those in flight if
+ * `max_in_flight` or a rollback's batch limits them. Without a limit, each of 10,000 starts could otherwise read 10,000 rows.
  */
 export async function loadFactsOfStart(
   db: Db,
-  rollout: Pick<RolloutRow, 'id' | 'max_in_flight'>,
+  rollout: Pick<RolloutRow, 'id' | 'max_in_flight' | 'direction'>,
   nodeIds: readonly string[],
 ): Promise<RolloutNodeFacts[]> {
   const rows = await selectNodeFacts(db, rollout.id)
     .where((where) =>
       where.or([
         where('node_id', 'in', [...nodeIds, oneBegun(db, rollout.id)]),
-        ...(rollout.max_in_flight === null ? [] : [where('status', 'in', ['in_progress', 'validating'])]),
+        ...(rollout.max_in_flight === null && rollout.direction === 'upgrade'
+          ? []
+          : [where('status', 'in', ['in_progress', 'validating'])]),
       ]),
     )
     .execute();

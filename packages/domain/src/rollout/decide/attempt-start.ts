@@ -3,9 +3,12 @@ import { effectiveControls } from '../../state/effective-controls.ts';
 import { isInFlight } from '../../state/node-upgrade-status.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
 import { isEndedRollout } from '../../state/rollout-status.ts';
+import { purposeOf } from '../gates/start-gate.ts';
+import { selectStarts } from '../gates/start-gates.ts';
+import { decisionContext } from '../snapshot/decision-context.ts';
 import { OFFER_AGAIN_AFTER_MS } from '../snapshot/rollout-decision.ts';
 import { nextAttempt, wantsAttempt } from '../snapshot/rollout-rows.ts';
-import type { RolloutFacts, RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+import type { RolloutFacts, RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 
 export interface AttemptStartFacts {
   readonly rollout: Pick<RolloutFacts, 'status' | 'direction'>;
@@ -48,4 +51,13 @@ export function evaluateAttemptStart({ rollout, controls, row, attempt, now }: A
   // forever.
   if (!isRetry && pause && !isEndedRollout(rollout.status)) return refused(reason('pausing', { count: 0 }));
   return { kind: 'start' };
+}
+
+/** The ids of those rows that the gates still allow at the moment of their start, when offers hold no slot. */
+export function selectAtStart(snapshot: RolloutSnapshot, rows: readonly RolloutNodeFacts[], now: number): string[] {
+  const context = { ...decisionContext(snapshot, now), offered: [] };
+  const { direction, batchSize } = snapshot.rollout;
+  const most = direction === 'rollback' ? batchSize - context.inFlight.length : rows.length;
+  const candidates = rows.map((row) => ({ row, purpose: purposeOf(row) }));
+  return selectStarts(candidates, context, [], most).chosen.map(({ nodeId }) => nodeId);
 }
