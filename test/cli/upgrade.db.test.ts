@@ -35,7 +35,7 @@ describe('hoodctl upgrade', () => {
     });
 
     const asked = await upgrade(chain);
-    expect(asked).toMatchObject({ code: 4, out: expect.stringMatching(/Batch 0 \(canary\).*Not started/s) });
+    expect(asked).toMatchObject({ code: 4, out: expect.stringMatching(/Batch 1 \(canary\).*Not started/s) });
     expect(asked.err).toMatch(/\(100 %\) cometbft-linux-amd64\n {2}✓ The checksum matches checksums.txt/);
     expect((await rig.manifests(chain)).map(({ upgrade }) => upgrade?.artifacts)).toMatchObject([
       {
@@ -72,7 +72,7 @@ describe('hoodctl upgrade', () => {
     const run = await rig.hoodctl(['upgrade', chain, 'v2.0.0'], undefined, (text) => {
       if (text.startsWith('Waiting for the first report of new')) void report();
     });
-    expect(run).toMatchObject({ code: 4, out: expect.stringContaining('Batch 0: new') });
+    expect(run).toMatchObject({ code: 4, out: expect.stringContaining('Batch 1: new') });
   });
 
   it('covers every node type, asks for consent, and takes the end of input as no', async () => {

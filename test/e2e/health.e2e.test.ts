@@ -63,7 +63,7 @@ describe.concurrent('the health check of an upgraded node', () => {
     const { host, other, row } = await upgradeOne('standing', 'stalls');
     const failed = await ended(row);
     expect(failed).toMatchObject({ upgrade_phase: 'ROLLED_BACK', status_reason: { code: 'health_failed' } });
-    expect(failed.status_reason?.sentence).toMatch(/sync_status is stalled at height \d+/);
+    expect(failed.status_reason?.sentence).toMatch(/The node is stuck at height \d+/);
     expect(host.journal('starts')).toEqual(['v1 runs', 'v2 stalls', 'v1 runs']);
     expect(other.journal('starts')).toEqual(['v1 runs']);
     await stack.untilKnown(host, OLD);

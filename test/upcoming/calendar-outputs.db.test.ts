@@ -41,7 +41,7 @@ describe('hoodctl upcoming', () => {
     expect(adopted.out).toMatch(/^State +ready$/m);
     expect(adopted.err).toMatch(/^Next: hoodctl rollout plan --chain cli --type validator --upgrade \S+$/m);
 
-    expect((await upcoming('dismiss', 'cli/v2')).out).toMatch(/^State +cancelled \(dismissed\) by key:test$/m);
+    expect((await upcoming('dismiss', 'cli/v2')).out).toMatch(/^State +canceled \(dismissed\) by key:test$/m);
     expect((await upcoming('restore', 'cli/v2')).out).toMatch(/^State +ready$/m);
   });
 
@@ -123,10 +123,10 @@ describe('reminders', () => {
     expect(subjects()).toEqual([
       'ℹ️ upgrade announced',
       ...reminders,
-      expect.stringMatching(/upgrade cancelled$/),
+      expect.stringMatching(/upgrade canceled$/),
       'ℹ️ incident resolved',
     ]);
-    expect(fixture.posts('slack').at(-1).text).toContain('Resolved: the upgrade is cancelled');
+    expect(fixture.posts('slack').at(-1).text).toContain('Resolved: the upgrade is canceled');
     expect(fixture.mail.mails).toHaveLength(7);
     expect(fixture.posts('webhook').map(({ type }) => type)).toEqual(['incident_opened', 'incident_opened']);
     const triggers = pages().filter(({ event_action }) => event_action === 'trigger');

@@ -114,7 +114,7 @@ it('names the nodes that do not know the fork in hoodctl, the feed and the metri
       'hoodcloud_next_fork_nodes{chain="mix",status="unknown"} 3',
     ]),
   );
-  expect((await upcoming('dismiss', 'mix/Fulu')).out).toMatch(/^State +cancelled \(dismissed\)/m);
+  expect((await upcoming('dismiss', 'mix/Fulu')).out).toMatch(/^State +canceled \(dismissed\)/m);
   expect((await upcoming('restore', 'mix/Fulu')).out).toMatch(/^State +scheduled$/m);
 });
 

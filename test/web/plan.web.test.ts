@@ -80,7 +80,7 @@ it('a rollout is planned, saved and started in the browser, and no secret is eve
   await button(page, 'Show the plan').focus();
   await page.keyboard.press('Enter');
   await page.getByRole('list', { name: 'Planned batches' }).waitFor();
-  await page.getByText('cometbft v1.0.0 (6) → v2').waitFor();
+  await page.getByText('cometbft v1.0.0 (6 nodes) → v2').waitFor();
   await page.getByText('not known: no past rollouts of this binary on this chain').waitFor();
   await page.getByRole('list', { name: 'Skipped nodes' }).getByText('val-7').waitFor();
   await page.getByText('<secret rpc_password>').first().waitFor();

@@ -47,8 +47,8 @@ function typeOf(schema: Schema): string {
   if (schema.const !== undefined) return code(schema.const);
   if (schema.enum) return schema.enum.map(code).join(', ');
   if (schema.anyOf) return schema.anyOf.map(typeOf).join(' or ');
-  if (schema.items) return `list of ${schema.items.type}s`;
-  if (values) return `map of ${values.type}s`;
+  if (schema.items) return `list of ${schema.items.type ?? 'value'}s`;
+  if (values) return `map of ${values.type ?? 'value'}s`;
   return [schema.format ?? schema.type, ...boundsOf(schema)].join(', ');
 }
 

@@ -8,6 +8,7 @@ import { addApplyCommands } from '../apply/apply-commands.ts';
 import { addApprovalCommands } from '../approvals/approval-commands.ts';
 import { addChainCommands } from '../chains/chain-commands.ts';
 import { actIn } from '../command/command-io.ts';
+import { formatHelp, helpText } from '../command/help.ts';
 import { addCompletionCommand } from '../completion/completion-command.ts';
 import type { CliContext } from '../core/cli-context.ts';
 import type { ExitCode } from '../core/exit-code.ts';
@@ -40,8 +41,6 @@ Examples:
   $ hoodctl node list                                  the fleet and what each node runs
   $ hoodctl signing                                    whether each validator signs
   $ hoodctl upgrade celestia-mocha v1.5.0              find the release, verify it and roll it out
-  $ hoodctl rollout plan  --chain celestia-mocha --type full --upgrade v1.5.0-hotfix
-  $ hoodctl rollout create --chain celestia-mocha --type full --upgrade v1.5.0-hotfix --strategy canary --start --watch
   $ hoodctl rollout pause latest --reason "waiting for the exchange"
 
 Exit codes:
@@ -61,7 +60,9 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
     .option('--api-key <key>', 'the API key; prefer "hoodctl login", which keeps it out of the shell history')
     .addOption(new Option('--output <format>', 'output format').choices(OUTPUT_FORMATS).default('table'))
     .option('--plain', 'with --watch: print lines instead of the full-screen view')
-    .addHelpText('after', AFTER)
+    .option('--help-all', 'display help with every command and flag')
+    .configureHelp({ formatHelp })
+    .addHelpText('after', helpText(AFTER))
     .showSuggestionAfterError()
     .showHelpAfterError('(run with --help for usage)')
     .exitOverride()
@@ -70,33 +71,39 @@ export function buildProgram(context: CliContext, ended: (code: ExitCode) => voi
       writeErr: (text) => context.err.write(text),
     });
   const act = actIn(context, ended);
-  addUpgradeCommand(program, act);
-  addUpcomingCommands(program, act);
-  addRolloutCommands(program, act);
-  addPlanCommands(program, act);
-  addPolicyCommands(program, act);
-  addFreezeCommands(program, act);
-  addApplyCommands(program, act);
-  addGroupCommands(program, act);
-  addNodeCommands(program, act);
-  addJoinCommands(program, act);
-  addAgentCommands(program, act);
+  program.commandsGroup('Everyday commands:');
   addOverviewCommand(program, act);
+  addUpcomingCommands(program, act);
+  addUpgradeCommand(program, act);
+  addRolloutCommands(program, act);
+  addNodeCommands(program, act);
+  addIncidentCommands(program, act);
+  program.commandsGroup('Monitoring:');
   addSigningCommand(program, act);
   addApprovalCommands(program, act);
-  addChainCommands(program, act);
-  addPresetCommands(program, act);
-  addIncidentCommands(program, act);
-  addNotificationCommands(program, act);
   addEventsCommand(program, act);
   addAuditCommand(program, act);
+  addNotificationCommands(program, act);
+  program.commandsGroup('Hosts and chains:');
+  addJoinCommands(program, act);
+  addAgentCommands(program, act);
+  addChainCommands(program, act);
+  addPresetCommands(program, act);
+  program.commandsGroup('Releases:');
+  addGroupCommands(program, act);
+  addPlanCommands(program, act);
   addManifestCommands(program, act);
   addUploadCommands(program, act);
   addImportCommands(program, act);
-  addApiKeyCommands(program, act);
-  addGrantCommands(program, act);
+  program.commandsGroup('Rules:');
+  addPolicyCommands(program, act);
+  addFreezeCommands(program, act);
+  addApplyCommands(program, act);
+  program.commandsGroup('Access and setup:');
   addLoginCommand(program, act);
   addWhoamiCommand(program, act);
+  addApiKeyCommands(program, act);
+  addGrantCommands(program, act);
   addCompletionCommand(program, act);
-  return program;
+  return program.helpCommand(true);
 }

@@ -124,3 +124,20 @@ it("prints the API's value unchanged as JSON and YAML", async () => {
   const yaml = await runWith(rollout({}), '--output', 'yaml', 'rollout', 'status', ROLLOUT_ID);
   expect(yaml.out).toContain(`id: ${ROLLOUT_ID}\n`);
 });
+
+it.each(['', 'upgrade', 'rollout', 'rollout plan', 'rollout create', 'group', 'group create', 'node'])(
+  'fits the help of "hoodctl %s" on a screen, and has the rest behind --help-all',
+  async (path) => {
+    const help = async (flag: string) => (await runWith(() => null, ...`${path} ${flag}`.trim().split(' '))).out;
+    const [short, full] = [await help('--help'), await help('--help-all')];
+    expect(short.split('\n').length).toBeLessThanOrEqual(30);
+    expect(short).toContain(`${path} --help-all`);
+    expect(full.length).toBeGreaterThan(short.length);
+  },
+);
+
+it('suggests and completes a flag that the short help leaves out', async () => {
+  expect((await runWith(() => null, 'upgrade', '--help')).out).not.toContain('--halt-height');
+  expect((await runWith(() => null, 'upgrade', 'a', 'v1', '--halt-heigth')).err).toContain('--halt-height');
+  expect((await runWith(() => null, 'completion', 'bash')).out).toContain('--halt-height');
+});

@@ -13,7 +13,8 @@ export async function runCli(argv: readonly string[], context: CliContext): Prom
     const program = buildProgram(context, (ended) => {
       code = ended;
     });
-    await program.parseAsync(withReleaseUrl(program, argv), { from: 'user' });
+    const words = argv.flatMap((word) => (word === '--help-all' ? [word, '--help'] : word));
+    await program.parseAsync(withReleaseUrl(program, words), { from: 'user' });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;

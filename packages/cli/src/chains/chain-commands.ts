@@ -13,7 +13,7 @@ const ORIGINS = { source: 'config directory', stored: 'stored by the control pla
 export function addChainCommands(program: Command, act: Act): void {
   const chain = program.command('chain').description('show configured chains and their status');
   chain.command('list').description('list chains').action(act(list));
-  chain.command('show').argument('<chain>', 'chain_profile_id').description('show one chain in full').action(act(show));
+  chain.command('show').argument('<chain>', 'the chain').description('show one chain in full').action(act(show));
   addChainFileCommands(chain, act);
 }
 

@@ -18,7 +18,7 @@ interface RemoveFlags {
 export function addChainFileCommands(chain: Command, act: Act): void {
   chain
     .command('add-client')
-    .argument('<chain>', 'chain_profile_id')
+    .argument('<chain>', 'the chain')
     .argument('<component>', 'the name under which nodes report the client')
     .description("add a client to the chain's stored profile, or change its preset")
     .option('--preset <name>', 'the preset to follow (default: the one that its hosts recognized)')
@@ -26,7 +26,7 @@ export function addChainFileCommands(chain: Command, act: Act): void {
     .action(act(addClient));
   chain
     .command('export')
-    .argument('<chain>', 'chain_profile_id')
+    .argument('<chain>', 'the chain')
     .argument('<directory>', 'where to write the files, in the layout of the config directory')
     .description('write the files in force to a directory')
     .option('--stored', 'only the files that the control plane stored itself')
@@ -34,7 +34,7 @@ export function addChainFileCommands(chain: Command, act: Act): void {
     .action(act(exportFiles));
   chain
     .command('remove')
-    .argument('<chain>', 'chain_profile_id')
+    .argument('<chain>', 'the chain')
     .description('remove a chain that was deleted from the config directory, and its stored files')
     .option('--file <path>', 'remove only this file, such as CHAIN/runtime.yaml')
     .option('--reason <text>', 'the reason, for the audit log')

@@ -1,7 +1,7 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import { happeningText, reasonText } from '@hoodcloud/contracts/http/event-text';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { happeningText, reasonText } from '@hoodcloud/contracts/http/view-text';
 import { type Command, Option } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';

@@ -11,6 +11,7 @@ import { allPages } from '../api/all-pages.ts';
 import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
+import { helpText } from '../command/help.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { confirmDowngrades, YES_TO_DOWNGRADE } from '../rollouts/start-rollout.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
@@ -60,7 +61,7 @@ export function addGroupCommands(program: Command, act: Act): void {
   const group = program
     .command('group')
     .description('upgrade several binaries on the same hosts in sequence')
-    .addHelpText('after', AFTER);
+    .addHelpText('after', helpText(AFTER));
   withGroupOptions(group.command('plan'))
     .description('show what a group would do, without creating it')
     .addHelpText(
@@ -72,7 +73,7 @@ export function addGroupCommands(program: Command, act: Act): void {
     .description('create a group')
     .option('--start', 'start it immediately')
     .option('--watch', 'with --start: watch the progress')
-    .addHelpText('after', CREATE_AFTER)
+    .addHelpText('after', helpText(CREATE_AFTER, '\n  $ hoodctl group create -f group.yaml --start --watch'))
     .option(...YES_TO_DOWNGRADE)
     .action(act<CreateFlags>(create));
   group

@@ -22,8 +22,8 @@ export interface GroupFlags extends Omit<RequestFlags, 'upgrade' | 'sourceVersio
 export function withGroupOptions(command: Command): Command {
   command
     .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollout-groups; flags take precedence')
-    .option('--chain <id>', 'chain_profile_id')
-    .option('--type <type>', 'node_type')
+    .option('--chain <id>', 'the chain')
+    .option('--type <type>', 'the node type')
     .addOption(
       new Option('--policy <name>', 'what happens when a component fails; there is no default').choices(
         FAILURE_POLICIES,

@@ -32,7 +32,7 @@ export function addManifestCommands(program: Command, act: Act): void {
   const manifest = program.command('manifest').description('upgrade manifests');
   manifest
     .command('list')
-    .argument('<chain>', 'chain_profile_id')
+    .argument('<chain>', 'the chain')
     .description('list the manifests that the control plane has for a chain')
     .action(act(listManifests));
   manifest

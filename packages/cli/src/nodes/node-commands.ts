@@ -5,6 +5,7 @@ import { allPages } from '../api/all-pages.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
+import { helpText } from '../command/help.ts';
 import { pairs } from '../command/pairs-option.ts';
 import { addChangeCommands } from './change-commands.ts';
 import { addHoldCommands } from './hold-commands.ts';
@@ -41,7 +42,10 @@ interface AddFlags {
 
 /** `hoodctl node …` */
 export function addNodeCommands(program: Command, act: Act): void {
-  const node = program.command('node').description('register nodes and inspect the fleet').addHelpText('after', AFTER);
+  const node = program
+    .command('node')
+    .description('register nodes and inspect the fleet')
+    .addHelpText('after', helpText(AFTER));
   node
     .command('list')
     .description('list nodes')
@@ -73,8 +77,8 @@ export function addNodeCommands(program: Command, act: Act): void {
     .command('add')
     .argument('<name>', 'letters, digits, ".", "_" and "-"')
     .description('register a node')
-    .requiredOption('--chain <id>', 'chain_profile_id')
-    .requiredOption('--type <type>', 'node_type')
+    .requiredOption('--chain <id>', 'the chain')
+    .requiredOption('--type <type>', 'the node type')
     .option('--label <name=value>', 'a label; may be repeated', pairs)
     .option('--var <name=value>', 'a node-specific variable for config templates; may be repeated', pairs)
     .action(act<AddFlags>(add));

@@ -20,7 +20,7 @@ const event: EventView = {
 };
 
 it('shows the time, subject, event and reason in one line', () => {
-  expect(renderEvent(event, 'UTC')).toBe('08:14:03   validator-1  succeeded (COMPLETED) · Health check passed.');
+  expect(renderEvent(event, 'UTC')).toBe('08:14:03   validator-1  succeeded · Health check passed.');
 });
 
 it('marks warnings', () => {
@@ -32,4 +32,18 @@ it('marks warnings', () => {
     severity: 'warning',
   } as const;
   expect(renderEvent({ ...paused, reason: null, data: {} }, 'UTC')).toBe('08:14:03 ! rollout      rollout paused');
+});
+
+it.each([
+  ['failed', 'health_failed'],
+  ['rolled_back', 'upgrade_rolled_back'],
+] as const)('has one wording for an undone upgrade: %s', (to, code) => {
+  const undone = { ...event, reason: reasonView(code), data: { to, phase: 'ROLLED_BACK' } };
+  expect(renderEvent(undone, 'UTC')).toContain('failed, rolled back · ');
+});
+
+it('does not call a node that answers nothing "syncing"', () => {
+  const reason = reasonView('health_observed', { application_health: 'unknown', sync_status: 'unknown' });
+  const line = renderEvent({ ...event, kind: 'node_state_changed', reason, data: { to: 'syncing' } }, 'UTC');
+  expect(line).toContain('health not confirmed · The node does not report its health');
 });

@@ -11,7 +11,7 @@ interface WithReasons {
 export function reasonLines({ why, status_reason: shown = null }: WithReasons): string[] {
   const lines = why
     .filter(({ sentence }) => sentence !== shown?.sentence)
-    .map(({ sentence }) => `Waiting: ${oneLine(sentence)}\n`);
+    .map(({ sentence }) => `${oneLine(sentence)}\n`);
   const next = nextStep(why);
   return next === null ? lines : [...lines, `What to do: ${next}\n`];
 }

@@ -53,11 +53,11 @@ it('a plan shows diffs, what the artifact is, how long it takes and how much is 
   );
   expect(code).toBe(4);
   for (const line of [
-    'Hooks          compact after the install, before the start: {binary} db (timeout 60 s; cannot be undone)',
-    'Found          92.4 MB, reachable from here',
-    'Duration       about 5 min 20 s in total, 1 min 20 s per node, including 2.1 s of downtime (based on the median of 14 past upgrades)',
-    'First start    2026-12-05 21:00:00 UTC. Now: Frozen until then. (3 nodes)',
-    'Down at once   all: 2 of 5 nodes (40 %) in batch 1; zone eu: 1 of 2 nodes (50 %) in batch 1',
+    'Hooks           compact after the install, before the start: {binary} db (timeout 60 s; cannot be undone)',
+    'Found           92.4 MB, reachable from here',
+    'Duration        about 5 min 20 s in total, 1 min 20 s per node, including 2.1 s of downtime (based on the median of 14 past upgrades)',
+    'First start     2026-12-05 21:00:00 UTC. Now: Frozen until then. (3 nodes)',
+    'Availability    At most 2 of 5 nodes are down at a time. At most 1 of 2 nodes in zone eu is down at a time.',
     '/etc/c.toml changes on validator-1',
     '  -peers = 10',
     '  +peers = 40',
@@ -86,7 +86,7 @@ it('a plan names every node whose host would refuse, and keeps its exit status',
   expect(code).toBe(4);
   expect(out.split('\n')).toEqual(
     expect.arrayContaining([
-      'Host checks    0 passed, 6 would refuse, 1 not checked',
+      'Host checks     0 passed, 6 would refuse, 1 not checked',
       '✗ Would refuse: val-1, val-2, val-3, val-4, val-5, val-6: there is no link (no_link)',
       'Not checked: val-7: It is offline.',
       'Host note: val-1: signer.service runs it too',

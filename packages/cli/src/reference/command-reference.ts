@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { buildProgram } from '../app/program.ts';
+import { fullName } from '../command/help.ts';
 import type { CliContext } from '../core/cli-context.ts';
 
 const SILENT: CliContext = {
@@ -16,9 +17,9 @@ const HEAD = `# hoodctl
 Generated from the CLI by \`npm run generate\`. Do not edit.
 `;
 
-/** The Markdown reference: the `--help` output of every command on one page. */
+/** The Markdown reference: the `--help-all` output of every command on one page. */
 export function commandReference(): string {
-  const program = buildProgram(SILENT, () => undefined);
+  const program = buildProgram(SILENT, () => undefined).setOptionValue('helpAll', true);
   return `${[HEAD, ...sections(program, 2)].join('\n').trimEnd()}\n`;
 }
 
@@ -39,8 +40,4 @@ function helpOf(command: Command): string {
   command.configureHelp({ helpWidth: 100 });
   command.outputHelp();
   return text.trimEnd();
-}
-
-function fullName(command: Command): string {
-  return command.parent ? `${fullName(command.parent)} ${command.name()}` : command.name();
 }

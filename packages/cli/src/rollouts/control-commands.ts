@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { EventPage } from '@hoodcloud/contracts/http/events';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import type { ReasonCode } from '@hoodcloud/domain/reasons/reasons';
@@ -114,13 +115,18 @@ async function order(
     : PATHS.rolloutControl(id, control.endpoint);
   const terms =
     control.name === 'rollback' ? await reviewRollback(io, PATHS.rollbackPlan(id), flags) : rollbackTerms(flags);
+  // A person wants to see what follows from the request. Programs get the whole history.
+  const before =
+    watch && io.format === 'table'
+      ? await api.get<EventPage>(PATHS.rolloutEvents(id), { newest: true, limit: 1 })
+      : null;
   await api.post(path, { ...terms, ...(reason && { reason }) }, { dry_run: dryRun });
   if (dryRun) {
     io.remark(`${control.name} is allowed now; nothing was changed.`);
     return undefined;
   }
   const rollout = await untilTaken(io, api, id, control);
-  if (watch) return watchRollout(io, id);
+  if (watch) return watchRollout(io, id, undefined, before?.items.at(-1));
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
   if (!isEndedRollout(rollout.status)) io.remark(`Requested. Next: hoodctl rollout status ${id} --watch`);
   return undefined;

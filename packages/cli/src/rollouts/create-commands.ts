@@ -5,6 +5,7 @@ import type { Command } from 'commander';
 import { resolveRolloutId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/duration-option.ts';
+import { helpText } from '../command/help.ts';
 import { canAsk } from '../command/questions.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { planExitCode, renderPlan } from './plan-text.ts';
@@ -48,7 +49,7 @@ export function addCreateCommands(rollout: Command, act: Act): void {
     .option('--start', 'start it immediately')
     .option('--watch', 'with --start: watch the progress')
     .option(...YES_TO_DOWNGRADE)
-    .addHelpText('after', CREATE_AFTER)
+    .addHelpText('after', helpText(CREATE_AFTER, '\n  $ hoodctl rollout create -f rollout.yaml --start --watch'))
     .action(act<RequestFlags & StartFlags & { start?: boolean }>(create));
   rollout
     .command('start')

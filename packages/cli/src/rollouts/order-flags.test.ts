@@ -23,7 +23,7 @@ it('sends the batch flags and shows the selector of each batch', async () => {
     ],
     ramp: { start: 1, factor: 2, max: 50 },
   });
-  expect(out).toContain('Batch 0 [zone=eu, 50 %]: validator-1');
+  expect(out).toContain('Batch 1 [zone=eu, 50 %]: validator-1');
   expect(out).toContain('Note: 2 nodes that no batch names come last.');
 });
 

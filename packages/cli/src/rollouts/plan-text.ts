@@ -2,15 +2,11 @@ import {
   artifactText,
   checksumsText,
   configText,
-  estimateText,
-  hooksText,
-  hostChecksText,
   hostFindingText,
-  scheduleText,
-  shareText,
+  planFacts,
+  upgradeText,
 } from '@hoodcloud/contracts/http/plan-text';
 import type { ConfigDiffView, RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
-import { forkText } from '@hoodcloud/domain/fork/fork';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { renderPairs } from '../output/table.ts';
 
@@ -28,25 +24,14 @@ export function renderPlan(plan: RolloutPlanView): string {
 }
 
 function head(plan: RolloutPlanView): string {
-  const sources = plan.sources.map(({ version, nodes }) => `${version ?? 'unknown'} (${count(nodes)})`).join(', ');
-  const tier = plan.rollback_tier === null ? '' : `, rollback tier ${plan.rollback_tier}`;
-  const vendor = hooksText(plan);
-  const allowed = plan.failures_allowed === null ? 'no limit' : String(plan.failures_allowed);
   return renderPairs([
     ['Chain', plan.chain_profile_id],
-    ['Upgrade', `${plan.binary_name ?? '?'} ${sources || 'nothing'} → ${plan.target_version ?? '?'}`],
+    ['Upgrade', upgradeText(plan)],
     ['Artifact', plan.target_binary_url],
     ['Checksum', plan.target_binary_checksum],
     ...plan.artifact_checks.map((check) => [check.platform ?? 'Found', artifactText(check)] as const),
-    ...(plan.fork === undefined ? [] : [['Fork', forkText(plan.fork)] as const]),
-    ['State risk', `${plan.migration_type}${tier}`],
     ['Configs', plan.config_paths.length > 0 ? plan.config_paths.join(', ') : 'unchanged'],
-    ...(vendor === null ? [] : [['Hooks', vendor] as const]),
-    ...(plan.host_checks ? [['Host checks', hostChecksText(plan.host_checks)] as const] : []),
-    ['Failure limit', allowed],
-    ['Duration', estimateText(plan)],
-    ['First start', scheduleText(plan)],
-    ['Down at once', plan.shares.length > 0 ? plan.shares.map(shareText).join('; ') : 'nothing'],
+    ...planFacts(plan),
   ]);
 }
 
@@ -54,7 +39,7 @@ function batches({ batches }: RolloutPlanView): string {
   return batches
     .map(({ index, canary, of, nodes }) => {
       const names = nodes.map((node) => (node.online ? node.node_name : `${node.node_name} (offline)`));
-      return `Batch ${index}${canary ? ' (canary)' : ''}${of === null ? '' : ` [${of}]`}: ${names.join(', ')}\n`;
+      return `Batch ${index + 1}${canary ? ' (canary)' : ''}${of === null ? '' : ` [${of}]`}: ${names.join(', ')}\n`;
     })
     .join('');
 }
@@ -92,5 +77,3 @@ function violations({ violations }: RolloutPlanView): string {
   const lines = violations.map(({ code, message }) => `  - ${message} (${code})\n`);
   return `✗ The request is invalid:\n${lines.join('')}`;
 }
-
-const count = (nodes: number): string => (nodes === 1 ? '1 node' : `${nodes} nodes`);

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { Act } from '../command/command-io.ts';
+import { helpText } from '../command/help.ts';
 import { addOverrideCommands } from '../policies/override-commands.ts';
 import { addControlCommands } from './control-commands.ts';
 import { addCreateCommands } from './create-commands.ts';
@@ -8,10 +9,8 @@ import { addReadCommands } from './read-commands.ts';
 const AFTER = `
 ID is a rollout's id, a prefix of it, or "latest".
 
-A first rollout:
-  $ hoodctl rollout plan   --chain CHAIN --type TYPE --upgrade UPGRADE --strategy canary
-  $ hoodctl rollout create --chain CHAIN --type TYPE --upgrade UPGRADE --strategy canary
-  $ hoodctl rollout start latest --watch
+To begin one, run "hoodctl upgrade CHAIN VERSION". For a manifest of your own, use "plan", "create" and "start".
+
 When it pauses automatically:
   $ hoodctl rollout nodes latest                       which node, and why
   $ hoodctl rollout logs latest NODE                   the last log lines of the version that failed
@@ -22,7 +21,7 @@ export function addRolloutCommands(program: Command, act: Act): void {
   const rollout = program
     .command('rollout')
     .description('plan, start, watch and control rollouts')
-    .addHelpText('after', AFTER);
+    .addHelpText('after', helpText(AFTER));
   addCreateCommands(rollout, act);
   addReadCommands(rollout, act);
   addControlCommands(rollout, act);

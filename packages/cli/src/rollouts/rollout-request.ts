@@ -47,9 +47,9 @@ export interface RequestFlags {
 export function withRequestOptions(command: Command): Command {
   command
     .option('-f, --file <file>', 'a YAML file with the fields of POST /api/v1/rollouts; flags take precedence')
-    .option('--chain <id>', 'chain_profile_id')
+    .option('--chain <id>', 'the chain')
     .option('--type <type>', "the node type, or several as rpc,sentry (default: the manifest's, or all)")
-    .option('--upgrade <id>', 'upgrade_id of the manifest (auto mode)');
+    .option('--upgrade <id>', 'the id of the manifest');
   return withRolloutOptions(command);
 }
 

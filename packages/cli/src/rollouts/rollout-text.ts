@@ -2,7 +2,9 @@ import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
 import type { RolloutBatchesView, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { missedText, watchedText } from '@hoodcloud/contracts/http/signing-text';
+import { downtimeText } from '@hoodcloud/contracts/http/timeline-text';
 import {
+  attemptStatusText,
   batchCountsText,
   batchRangeName,
   forkCountdownText,
@@ -10,13 +12,14 @@ import {
   nodeBatchName,
   nodeMessagesOf,
   progressOf,
+  rolloutFacts,
   stagedText,
   versionsOf,
 } from '@hoodcloud/contracts/http/view-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
 import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
 
@@ -24,27 +27,17 @@ const FORK_NODES_SHOWN = 25;
 
 /** One rollout in full, for people. */
 export function renderRollout(rollout: RolloutDetail, now: Date): string {
-  const canary = rollout.strategy === 'canary' ? `, ${rollout.canary_size} canary` : '';
-  const health = `observed for ${renderDuration(rollout.health_wait_ms)} each`;
+  const ms = now.getTime() - Date.parse(rollout.status_changed_at ?? '');
+  const age = isEndedRollout(rollout.status) ? ` ${renderDuration(ms)} ago` : ` for ${renderDuration(ms)}`;
   const text = renderPairs([
     ['Rollout', rollout.id],
     ['Chain', `${rollout.chain_profile_id} (${nodeTypesText(rollout)})`],
     ['Upgrade', `${rollout.binary_name} ${versionsOf(rollout)}`],
-    ['Strategy', `${rollout.strategy}, ${rollout.batch_size} at a time${canary}, ${health}`],
-    ['Starts at', rollout.start_at ?? undefined],
-    [
-      'At height',
-      rollout.start_at_height === null ? undefined : `${rollout.start_at_height}, activation ${rollout.activation}`,
-    ],
+    ...rolloutFacts(rollout),
     ...forkPairs(rollout.fork, now),
-    ['Windows', rollout.windows?.map(weeklyWindowText).join('; ')],
-    ['Failed nodes', rollout.retry_failed ? 'retried' : undefined],
-    ['Late nodes', rollout.late_nodes === 'include' ? 'upgraded last' : undefined],
-    ['State risk', rollout.migration_type],
-    ['Status', `${rollout.status} since ${renderAge(rollout.status_changed_at, now)}`.replace(' since -', '')],
+    ['Status', rollout.status.replace('_', ' ') + (ms >= 1000 ? age : '')],
     ['Reason', rollout.status_reason?.sentence],
     ['Progress', progressOf(rollout)],
-    ['Manifest', manifestOf(rollout)],
     ['Created', `${renderAge(rollout.created_at, now)} by ${rollout.created_by}`],
     ['Actions', rollout.legal_controls.length > 0 ? rollout.legal_controls.join(', ') : undefined],
   ]);
@@ -81,12 +74,6 @@ function forkNodesText(fork: RolloutDetail['fork'] | undefined): string {
   return `\n${table}${total > shown.length ? rest : ''}`;
 }
 
-function manifestOf({ upgrade_id, manifest_drift }: RolloutDetail): string {
-  if (upgrade_id === null) return 'none (manual mode)';
-  const drift = manifest_drift === 'changed' || manifest_drift === 'missing';
-  return drift ? `${upgrade_id} (${manifest_drift} since creation; the rollout uses its stored copy)` : upgrade_id;
-}
-
 export function renderRollouts(rollouts: readonly RolloutView[], now: Date): string {
   const rows = rollouts.map((rollout) => [
     rollout.id,
@@ -107,11 +94,12 @@ export function renderRolloutNodes(rollout: RolloutView, nodes: readonly Rollout
   const rows = nodes.map((node) => [
     node.node_name,
     nodeBatchName(rollout, node),
-    [node.status, watchedText(node, now)].filter(Boolean).join(', '),
+    [attemptStatusText(node), watchedText(node, now)].filter(Boolean).join(', '),
+    ...(rollout.stage ? [stagedText(node)] : []),
     node.upgrade_phase,
     node.attempt_count,
     node.height,
-    node.downtime_ms === null ? null : `${node.downtime_ms} ms`,
+    node.downtime_ms === null ? null : downtimeText(node.downtime_ms),
     ...(hasMissed ? [missedText(node.missed)] : []),
     nodeMessagesOf(node),
   ]);
@@ -119,6 +107,7 @@ export function renderRolloutNodes(rollout: RolloutView, nodes: readonly Rollout
     'node',
     'batch',
     'status',
+    ...(rollout.stage ? ['staged'] : []),
     'phase',
     'attempt',
     'height',
@@ -126,13 +115,7 @@ export function renderRolloutNodes(rollout: RolloutView, nodes: readonly Rollout
     ...(hasMissed ? ['missed'] : []),
     'reason',
   ];
-  if (!rollout.stage) return renderTable(columns, rows);
-  const staged = rows.map((row, index) => [...row.slice(0, 3), stagedOf(nodes[index]), ...row.slice(3)]);
-  return renderTable([...columns.slice(0, 3), 'staged', ...columns.slice(3)], staged);
-}
-
-function stagedOf(node: RolloutNodeView | undefined): string | null {
-  return node ? stagedText(node) : null;
+  return renderTable(columns, rows);
 }
 
 /** The number of nodes in each status, per batch. */

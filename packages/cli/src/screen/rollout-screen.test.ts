@@ -93,15 +93,15 @@ describe('the full screen of a rollout', () => {
       screen({ events: events as unknown as EventView[] })
         .lastFrame()
         ?.split('\n') ?? [];
-    expect(lines[0]).toBe('noded previous version → v2 · demo · canary · running 1 min 5 s');
-    expect(lines[2]).toBe('[canary █] [1 ▶]');
+    expect(lines[0]).toBe('noded to v2 · demo · canary · running 1 min 5 s');
+    expect(lines[2]).toBe('[canary █] [2 ▶]');
     expect(lines).toEqual(
       expect.arrayContaining([
-        'Failures 0 of 0 attempted: 0 %, limit 0 %',
+        'Pauses at the first failure.',
         'Paused by key:anna: the disk alarm',
         'What to do: Ask whoever paused it, then resume it.',
-        expect.stringMatching(/^validator-2 +1 +in_progress +PREPARING 12 s +The agent acknowledged/),
-        expect.stringMatching(/rollout +requested: pause: “the disk alarm”/),
+        expect.stringMatching(/^validator-2 +2 +in_progress +PREPARING 12 s +The agent acknowledged/),
+        expect.stringMatching(/rollout +pause requested: “the disk alarm”/),
         'q quit · ↑↓ PgUp PgDn scroll · ? help',
       ]),
     );

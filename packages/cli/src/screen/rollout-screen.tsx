@@ -2,13 +2,13 @@ import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
-import { batchName, nextStep } from '@hoodcloud/contracts/http/view-text';
+import { batchName, nextStep, thresholdText } from '@hoodcloud/contracts/http/view-text';
 import { type ReactNode, useMemo, useSyncExternalStore } from 'react';
 import { renderEvent } from '../output/event-text.ts';
 import { batchPicture, PICTURE_LEGEND } from './batch-picture.ts';
 import { Screen, type ScreenParts } from './full-screen.tsx';
 import type { RowWindow } from './row-window.ts';
-import { columns, headOf, inOrder, line, nodeLine, progressLine, signingLines, thresholdOf } from './screen-lines.ts';
+import { columns, headOf, inOrder, line, nodeLine, progressLine, signingLines } from './screen-lines.ts';
 import type { ScreenStore } from './screen-store.ts';
 
 /** What the screen of a rollout shows. */
@@ -72,7 +72,7 @@ function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[],
     line(headOf(rollout, now), 'strong'),
     line(progressLine(rollout, nodes)),
     line(batchPicture(nodes, (batch) => batchName(rollout, batch), width)),
-    thresholdOf(rollout),
+    line(thresholdText(rollout), rollout.counted_failures === 0 ? 'plain' : 'bad'),
     ...[...(rollout.fork ? [rollout.fork.verdict] : []), ...rollout.why]
       .slice(0, REASONS_SHOWN)
       .map(({ sentence, severity }) => line(sentence, severity === 'info' ? 'plain' : 'bad')),

@@ -33,22 +33,6 @@ export function headOf(rollout: RolloutDetail, now: Date): string {
   return `${binary} ${versionsOf(rollout)} · ${chain} · ${strategy} · ${status} ${since}`;
 }
 
-/** How near the failures are to the limit. */
-export function thresholdOf(rollout: RolloutDetail): Line {
-  const {
-    counted_failures: failed,
-    attempted_nodes: attempted,
-    failure_threshold: limit,
-    max_failures: most,
-  } = rollout;
-  const share = attempted === 0 ? 0 : failed / attempted;
-  const percent = (value: number) => `${Math.round(value * 1000) / 10} %`;
-  const absolute = most === null ? '' : `, at most ${most}`;
-  const ignored = rollout.threshold_ignored ? '; ignored' : '';
-  const text = `Failures ${failed} of ${attempted} attempted: ${percent(share)}, limit ${percent(limit)}${absolute}${ignored}`;
-  return line(text, failed === 0 ? 'plain' : 'bad');
-}
-
 /** The progress, and the chain's height. */
 export function progressLine(rollout: RolloutDetail, nodes: readonly RolloutNodeView[]): string {
   const height = bestHeight(nodes);

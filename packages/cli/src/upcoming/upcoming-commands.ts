@@ -41,7 +41,7 @@ export function addUpcomingCommands(program: Command, act: Act): void {
     .description('list upcoming upgrades, soonest first (the default)')
     .option('--chain <id>', 'only this chain')
     .addOption(
-      new Option('--state <state>', 'only this state; open is all but done and cancelled')
+      new Option('--state <state>', 'only this state; open is all but done and canceled')
         .choices(['open', 'all', ...UPCOMING_STATES])
         .default('open'),
     )

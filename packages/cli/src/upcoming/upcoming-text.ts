@@ -4,7 +4,7 @@ import { listedManifests } from '@hoodcloud/contracts/http/upcoming-manifests';
 import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf, nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import { oneLine, oneLineIn, printable } from '@hoodcloud/domain/text/printable';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
+import { isClosed, upcomingStateText } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { renderPairs, renderTable } from '../output/table.ts';
 
 /** A proposal chooses the name, and a long one would push every row's other columns off the screen. */
@@ -126,7 +126,7 @@ function draftLines({
 }
 
 function stateOf({ state, cancel_cause }: UpcomingUpgradeView): string {
-  return cancel_cause === null ? state : `${state} (${cancel_cause})`;
+  return cancel_cause === null ? state : `${upcomingStateText(state)} (${cancel_cause})`;
 }
 
 function heightOf({ height, current_height: current }: UpcomingUpgradeView): string | undefined {

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { Act } from '../command/command-io.ts';
+import { helpText } from '../command/help.ts';
 import { runUpgrade } from './run-upgrade.ts';
 import { type UpgradeFlags, withUpgradeOptions } from './upgrade-flags.ts';
 
@@ -18,10 +19,10 @@ Without a terminal or --yes it stops after the plan, with exit code 4. GITHUB_TO
 /** `hoodctl upgrade` */
 export function addUpgradeCommand(program: Command, act: Act): void {
   withUpgradeOptions(program.command('upgrade'))
-    .argument('<chain>', 'chain_profile_id')
+    .argument('<chain>', 'the chain')
     .argument('<version>', 'the version to install, or "latest"')
     .description('find and verify a release, and roll it out')
-    .addHelpText('after', AFTER)
+    .addHelpText('after', helpText(AFTER, '\n  $ hoodctl upgrade ethereum-hoodi v1.17.1 --component geth'))
     .action(act<UpgradeFlags>(runUpgrade));
 }
 

@@ -63,10 +63,10 @@ function repository(text: string): string {
 
 export function withUpgradeOptions(command: Command): Command {
   command
-    .option('--component <name>', 'the component to upgrade, if the nodes have several')
+    .option('--component <name>', 'which client, if the nodes run several')
     .option('--type <type>', 'only nodes of this type, or of several as rpc,sentry (default: all)')
     .addOption(
-      new Option('--release-url <[platform=]url>', 'download this instead; after "upgrade", --url means the same')
+      new Option('--release-url <[platform=]url>', 'download the release from here (or: --url)')
         .argParser(repeated)
         .conflicts(['github', 'asset']),
     )
@@ -123,7 +123,7 @@ export function withUpgradeOptions(command: Command): Command {
 
 /** @throws UsageError for a flag that lacks its partner */
 export function requirePairs({ forkHeight, forkPlan, haltHeight, haltConfig }: ReleaseFlags): void {
-  const next = 'hoodctl upgrade --help';
+  const next = 'hoodctl upgrade --help-all';
   if (forkHeight !== undefined && forkPlan === undefined) {
     const message =
       'A fork by governance plan needs both --fork-height and --fork-plan. Without a plan, use --halt-height.';

@@ -12,9 +12,12 @@ export function renderProgressLine(rollout: RolloutDetail, nodes: readonly Rollo
     .filter(({ status }) => isInFlight(status))
     .map(({ node_name, upgrade_phase, status, command }) => {
       const note = command?.note ? ` (${command.note})` : '';
-      return `${node_name} ${upgrade_phase ?? status}${note}`;
+      return `${node_name} ${(upgrade_phase ?? status).toLowerCase().replace('_', ' ')}${note}`;
     });
-  const waiting = isEndedRollout(rollout.status) ? [] : rollout.why.map(({ sentence }) => sentence);
+  // What an operator asked for is printed as an event.
+  const waiting = isEndedRollout(rollout.status)
+    ? []
+    : rollout.why.flatMap(({ code, sentence }) => (code.endsWith('_by_operator') ? [] : sentence));
   const parts = [
     `${rollout.status}: ${progressOf(rollout)}`,
     ...(moving.length > 0 ? [moving.slice(0, 5).join(', ')] : []),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ROLLOUT_ID, reasonView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
-import { afterCheckText, outcomeOf } from './rollout-outcome.ts';
+import { afterCheckText, costText, outcomeOf } from './rollout-outcome.ts';
 
 it('keeps watching while a paused rollout has upgrades in progress', () => {
   expect(outcomeOf(rolloutView({ status: 'paused', in_flight_nodes: 1 }))).toBeNull();
@@ -27,4 +27,13 @@ it('a completed rollout says how long its nodes stay watched, and which failed a
 it('a completed rollout whose rollback has yet to begin has no outcome', () => {
   const why = [{ code: 'rollback_by_operator', severity: 'warning', params: {}, sentence: '' } as const];
   expect(outcomeOf(rolloutView({ status: 'completed', why }))).toBeNull();
+});
+
+it('totals what the attempts cost, unless a node may still be down', () => {
+  const missed = { count: 2, unit: 'block', at_least: false } as const;
+  const undone = rolloutNodeView({ status: 'rolled_back', downtime_ms: 4200, missed });
+  const done = rolloutNodeView({ status: 'succeeded', downtime_ms: 700, missed });
+  expect(costText([done, undone])).toBe('Longest downtime: 4.2 s. Missed in total: 4 blocks.');
+  expect(costText([done, { ...undone, missed: null }])).toContain('at least 2');
+  expect(costText([done, rolloutNodeView({ status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' })])).toBe('');
 });

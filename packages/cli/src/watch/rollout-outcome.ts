@@ -1,20 +1,23 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import { missedText } from '@hoodcloud/contracts/http/signing-text';
+import { downtimeText } from '@hoodcloud/contracts/http/timeline-text';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 
-/** A state in which the rollout makes no progress on its own, and the operator's next step. */
-export interface RolloutOutcome {
+/** How a watch ends: the outcome, and the operator's next step. */
+export interface WatchEnd {
   readonly exitCode: ExitCode;
   readonly sentence: string;
   readonly next: string | null;
+  readonly cost?: string;
 }
 
 /** The outcome if the rollout has finished or needs an operator; null while it is still progressing. */
 export function outcomeOf(
   rollout: RolloutView & Partial<Pick<RolloutDetail, 'in_flight_nodes' | 'why'>>,
-): RolloutOutcome | null {
+): WatchEnd | null {
   // Until a requested rollback begins, the status is still that of the upgrade.
   if (rollout.why?.some(({ code }) => code === 'rollback_by_operator')) return null;
   const why = rollout.status_reason ? ` ${rollout.status_reason.sentence}` : '';
@@ -62,4 +65,22 @@ export function afterCheckText(nodes: readonly RolloutNodeView[], now: Date): st
   const minutes = Math.ceil((until - now.getTime()) / 60_000);
   if (minutes <= 0) return failed;
   return `${failed} The nodes are watched for ${renderDuration(minutes * 60_000)} more; a failure opens an incident.`;
+}
+
+/** What the nodes' latest attempts cost, undone ones included; empty if no node was stopped. */
+export function costText(nodes: readonly RolloutNodeView[]): string {
+  const stopped = nodes.filter(({ downtime_ms, status }) => downtime_ms || status === 'failed');
+  const longest = stopped.reduce((most, node) => Math.max(most, node.downtime_ms ?? 0), 0);
+  // A node that was not restored may still be down, so no figure would be true.
+  if (longest === 0 || stopped.some((node) => node.status === 'failed' && node.upgrade_phase !== 'ROLLED_BACK'))
+    return '';
+  const counted = stopped.flatMap(({ missed }) => missed ?? []);
+  const total = missedText(
+    counted[0] && {
+      unit: counted[0].unit,
+      count: counted.reduce((sum, { count }) => sum + count, 0),
+      at_least: counted.length < stopped.length || counted.some(({ at_least }) => at_least),
+    },
+  );
+  return `Longest downtime: ${downtimeText(longest)}.${total ? ` Missed in total: ${total}.` : ''}`;
 }

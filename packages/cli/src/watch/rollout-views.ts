@@ -2,17 +2,10 @@ import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeLogs } from '@hoodcloud/contracts/http/rollout-node-views';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { CommandIo } from '../command/command-io.ts';
-import type { ExitCode } from '../core/exit-code.ts';
 import { renderEvent } from '../output/event-text.ts';
 import { renderProgressLine } from './progress-line.ts';
+import type { WatchEnd } from './rollout-outcome.ts';
 import type { SeenRollout } from './rollout-reader.ts';
-
-/** How a watch ends: the outcome and the operator's next step. */
-export interface WatchEnd {
-  readonly exitCode: ExitCode;
-  readonly sentence: string;
-  readonly next: string | null;
-}
 
 /** Displays a watched rollout. */
 export interface RolloutWatchView {
@@ -28,8 +21,10 @@ export interface RolloutWatchView {
 const LINE_EVERY_MS = 5000;
 
 /** The closing lines of a watch. */
-export function endLines({ sentence, next }: WatchEnd): string {
-  return [sentence, ...(next ? [`Next: ${next}`] : [])].map((line) => `${oneLine(line)}\n`).join('');
+export function endLines({ cost, sentence, next }: WatchEnd): string {
+  return [...(cost ? [cost] : []), sentence, ...(next ? [`Next: ${next}`] : [])]
+    .map((line) => `${oneLine(line)}\n`)
+    .join('');
 }
 
 export function logLines({ node_name, lines }: RolloutNodeLogs): string {

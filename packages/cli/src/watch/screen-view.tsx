@@ -5,8 +5,9 @@ import type { Terminal } from '../core/cli-context.ts';
 import { openScreen } from '../screen/full-screen.tsx';
 import { RolloutScreen, type RolloutScreenState } from '../screen/rollout-screen.tsx';
 import { ScreenStore } from '../screen/screen-store.ts';
+import type { WatchEnd } from './rollout-outcome.ts';
 import type { RolloutReader, SeenRollout } from './rollout-reader.ts';
-import { endLines, logLines, type RolloutWatchView, type WatchEnd } from './rollout-views.ts';
+import { endLines, logLines, type RolloutWatchView } from './rollout-views.ts';
 
 /** More than a screen can show. The server has the full history. */
 const EVENTS_KEPT = 50;

@@ -9,9 +9,9 @@ import type { CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { followEvents } from './follow-events.ts';
-import { afterCheckText, outcomeOf } from './rollout-outcome.ts';
+import { afterCheckText, costText, outcomeOf, type WatchEnd } from './rollout-outcome.ts';
 import { RolloutReader, type SeenRollout } from './rollout-reader.ts';
-import { LinesView, ObjectsView, type RolloutWatchView, type WatchEnd } from './rollout-views.ts';
+import { LinesView, ObjectsView, type RolloutWatchView } from './rollout-views.ts';
 
 const POLL_INTERVAL_MS = 1000;
 /** Events that repeat what the live view, the progress lines or other node events show. */
@@ -22,22 +22,29 @@ const LAST_EVENTS_MS = 1500;
 /**
  * Shows a rollout until it finishes, needs an operator or `timeoutMs` expires: full screen on a terminal, otherwise as
  * lines or objects. Quitting does not affect the rollout.
+ * @param since the last event that the operator need not see again
  */
-export async function watchRollout(io: CommandIo, id: string, timeoutMs?: number): Promise<ExitCode> {
-  const watch = new RolloutWatch(await io.api(), io, id);
-  return watch.run(timeoutMs);
+export async function watchRollout(
+  io: CommandIo,
+  id: string,
+  timeoutMs?: number,
+  since?: EventView,
+): Promise<ExitCode> {
+  return new RolloutWatch(await io.api(), io, id, since).run(timeoutMs);
 }
 
 class RolloutWatch {
   readonly #api: ApiClient;
   readonly #io: CommandIo;
   readonly #id: string;
+  readonly #since: EventView | undefined;
   readonly #reader: RolloutReader;
   readonly #ending = new AbortController();
   readonly #leaving = new AbortController();
   readonly #logsShown = new Set<string>();
 
-  constructor(api: ApiClient, io: CommandIo, id: string) {
+  constructor(api: ApiClient, io: CommandIo, id: string, since: EventView | undefined) {
+    this.#since = since;
     this.#api = api;
     this.#io = io;
     this.#id = id;
@@ -82,7 +89,9 @@ class RolloutWatch {
         const end = await this.#look(view);
         if (end) {
           await sleep(LAST_EVENTS_MS, undefined, { signal: left });
-          return end;
+          // Missed blocks are counted just after an attempt has ended.
+          const last = end.cost ? await this.#read(view) : null;
+          return last ? { ...end, cost: costText(last.nodes) } : end;
         }
         if (Date.now() >= deadline) return this.#timedOut(timeoutMs ?? 0);
         await sleep(Math.min(POLL_INTERVAL_MS, deadline - Date.now()), undefined, { signal: left });
@@ -100,8 +109,8 @@ class RolloutWatch {
     view.look(seen);
     await this.#showLogs(view, seen.nodes);
     const outcome = outcomeOf(seen.rollout);
-    if (outcome === null || seen.rollout.status !== 'completed') return outcome;
-    return { ...outcome, sentence: outcome.sentence + afterCheckText(seen.nodes, this.#io.context.now()) };
+    const after = seen.rollout.status === 'completed' ? afterCheckText(seen.nodes, this.#io.context.now()) : '';
+    return outcome && { ...outcome, sentence: outcome.sentence + after, cost: costText(seen.nodes) };
   }
 
   /** Null while the server is unreachable: a rollout survives a control plane restart, so the watch must too. */
@@ -119,7 +128,8 @@ class RolloutWatch {
   async #showLogs(view: RolloutWatchView, nodes: readonly RolloutNodeView[]): Promise<void> {
     for (const node of nodes.filter(({ status }) => status === 'failed' || status === 'rolled_back')) {
       const attempt = `${node.node_id}/${node.attempt_count}`;
-      if (this.#logsShown.has(attempt)) continue;
+      const isOld = this.#since && node.ended_at && node.ended_at <= this.#since.occurred_at;
+      if (isOld || this.#logsShown.has(attempt)) continue;
       this.#logsShown.add(attempt);
       const logs = await this.#api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(this.#id, node.node_id));
       if (logs.lines.length > 0) view.logs(logs);
@@ -129,7 +139,7 @@ class RolloutWatch {
   async #showEvents(view: RolloutWatchView, signal: AbortSignal): Promise<void> {
     for await (const event of followEvents(this.#api, PATHS.rolloutEvents(this.#id), signal)) {
       if (event.node_id !== null) this.#reader.changed(event.node_id);
-      if (!SHOWN_OTHERWISE.has(event.kind)) view.event(event);
+      if (!SHOWN_OTHERWISE.has(event.kind) && event.seq > (this.#since?.seq ?? -1)) view.event(event);
     }
   }
 

@@ -14,7 +14,7 @@ const filter = {
     .describe(
       'The event kinds to send, or `all`. By default: a rollout starts, pauses, waits for ' +
         'approval, completes or fails; a rollback starts or completes; a critical incident opens. ' +
-        'Chats and email also receive new, passed, cancelled and missed upgrades, reminders and failing sources. ' +
+        'Chats and email also receive new, passed, canceled and missed upgrades, reminders and failing sources. ' +
         'Discord and Telegram also report that a critical incident is resolved.',
     ),
   chains: z

@@ -55,14 +55,18 @@ export function stateText(
   node: Pick<
     NodeView,
     'components' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at' | 'moved_out_at'
-  >,
+  > &
+    Partial<Pick<NodeView, 'sync_status'>>,
 ): string {
   if (node.removed_at) return 'removed';
   if (node.moved_out_at) return 'moving';
   if (node.pending_approval) return 'pending approval';
   const labels = [...new Set(componentProblems(node).map(({ label }) => label))];
   if (node.observe_only) labels.push('read-only');
-  return labels.length === 0 ? node.display_state : `${node.display_state} (${labels.join(', ')})`;
+  // A node that runs but does not answer has the state `syncing` too.
+  const state =
+    node.display_state === 'syncing' && node.sync_status !== 'syncing' ? 'health unknown' : node.display_state;
+  return labels.length === 0 ? state : `${state} (${labels.join(', ')})`;
 }
 
 /** `3 blocks`; null if the lag is unknown. */

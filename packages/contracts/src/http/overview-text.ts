@@ -1,3 +1,4 @@
+import type { HealthClass } from '@hoodcloud/domain/node/health-class';
 import { HEALTH_CLASSES } from '@hoodcloud/domain/node/health-class';
 import type { AttentionView, ChainSummary, HealthCounts } from './overview.ts';
 
@@ -18,7 +19,7 @@ export const ATTENTION_LABELS: Readonly<Record<AttentionView['kind'], string>> =
 /** `21 healthy, 3 upgrading`; empty classes are omitted. */
 export function healthText(health: HealthCounts): string {
   return HEALTH_CLASSES.filter((name) => health[name] > 0)
-    .map((name) => `${health[name].toLocaleString('en')} ${name}`)
+    .map((name) => `${health[name].toLocaleString('en')} ${healthClassText(name)}`)
     .join(', ');
 }
 
@@ -28,4 +29,9 @@ export function componentVersionsText({ binary_name, versions }: ChainSummary['c
     ({ version, nodes }) => `${versions.length > 1 ? `${nodes} × ` : ''}${version ?? 'unknown'}`,
   );
   return `${binary_name} ${each.join(', ')}`;
+}
+
+/** A node that runs but does not answer is counted as `syncing` too. */
+export function healthClassText(name: HealthClass): string {
+  return name === 'syncing' ? 'syncing or unknown' : name;
 }

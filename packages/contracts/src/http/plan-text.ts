@@ -9,6 +9,7 @@ import type {
   PlanShareView,
   RolloutPlanView,
 } from './rollout-plan.ts';
+import { downtimeText } from './timeline-text.ts';
 
 /** How many names are listed before the rest become "and N more". */
 const MOST_NAMES = 5;
@@ -21,26 +22,69 @@ export function artifactText({ state, size_bytes: size, remark }: PlannedArtifac
 }
 
 /** The expected duration, based on earlier rollouts. */
-export function estimateText({ estimate }: Pick<RolloutPlanView, 'estimate'>): string {
+function estimateText({ estimate }: Pick<RolloutPlanView, 'estimate'>): string {
   const { past_upgrades: past, node_ms, downtime_ms, rollout_ms } = estimate;
   if (node_ms === null || rollout_ms === null) return 'not known: no past rollouts of this binary on this chain';
-  const down = downtime_ms === null ? '' : `, including ${renderDowntime(downtime_ms)} of downtime`;
+  const down = downtime_ms === null ? '' : `, including ${downtimeText(downtime_ms)} of downtime`;
   const from = past === 1 ? '1 past upgrade' : `the median of ${past} past upgrades`;
   return `about ${renderDuration(rollout_ms)} in total, ${renderDuration(node_ms)} per node${down} (based on ${from})`;
 }
 
-/** The most that is down at once, e.g. `zone eu: 2 of 5 nodes (40 %) in batch 1`. */
-export function shareText({ measure, zone, batch_index, down, total }: PlanShareView): string {
-  const share = total === 0 ? 0 : Math.round((100 * down) / total);
-  if (measure === 'power') return `voting power: ${down} of ${total} (${share} %) in batch ${batch_index}`;
-  return `${zone === null ? 'all' : `zone ${zone}`}: ${down} of ${total} nodes (${share} %) in batch ${batch_index}`;
+/** A label and its text, for hoodctl and the dashboard alike. Both omit one without a text. */
+export type Fact = readonly [label: string, text: string | undefined];
+
+export function nodesText(count: number): string {
+  return count === 1 ? '1 node' : `${count} nodes`;
+}
+
+/** `none` is also the default, so it cannot be shown as a promise. */
+export const MIGRATION_TEXTS: Readonly<Record<RolloutPlanView['migration_type'] & string, string>> = {
+  none: 'None declared. A rollback assumes that the data is unchanged.',
+  compatible: 'Declared compatible: the previous version can still read the data.',
+  breaking: 'Breaking: the previous version may not be able to read the data.',
+};
+
+/** `geth v1 (3 nodes) → v2`; only the target if no node would change. */
+export function upgradeText({ binary_name, sources, target_version }: RolloutPlanView): string {
+  const from = sources.map(({ version, nodes }) => `${version ?? 'unknown version'} (${nodesText(nodes)})`).join(', ');
+  return [binary_name, from && `${from} →`, target_version].filter(Boolean).join(' ');
+}
+
+/** How a plan would run, and what it risks. */
+export function planFacts(plan: RolloutPlanView): Fact[] {
+  return [
+    ['Fork', plan.fork && forkText(plan.fork)],
+    ['Data migration', plan.migration_type ? MIGRATION_TEXTS[plan.migration_type] : undefined],
+    ['Hooks', hooksText(plan) ?? undefined],
+    ['Host checks', plan.host_checks && hostChecksText(plan.host_checks)],
+    ['On failure', failuresText(plan)],
+    ['Duration', estimateText(plan)],
+    ['First start', scheduleText(plan)],
+    ['Availability', plan.shares.map(shareText).join(' ') || undefined],
+  ];
+}
+
+function failuresText({ failures_allowed: allowed, batches }: RolloutPlanView): string {
+  if (allowed === 0) return 'Pauses at the first failure.';
+  if (allowed === null) return 'No limit is set on the number of failures.';
+  return `Pauses ${batches[0]?.canary ? 'if a canary fails, and ' : ''}at the latest when ${allowed + 1} nodes have failed.`;
+}
+
+/** The most that is down at once, e.g. `At most 2 of 5 nodes in zone eu are down at a time.` */
+function shareText({ measure, zone, down, total }: PlanShareView): string {
+  if (measure === 'power')
+    return `A batch holds up to ${Math.ceil((100 * down) / (total || 1))} % of the voting power.`;
+  const where = zone === null ? '' : ` in zone ${zone}`;
+  if (total === 1) return `The only node${where} is down while it restarts.`;
+  if (down === total) return `All ${total} nodes${where} can be down at the same time.`;
+  return `At most ${down} of ${total} nodes${where} ${down === 1 ? 'is' : 'are'} down at a time.`;
 }
 
 /** When the first node would start, e.g. `immediately`, or the time and what blocks it until then. */
-export function scheduleText({ schedule, fork }: Pick<RolloutPlanView, 'schedule' | 'fork'>): string {
+function scheduleText({ schedule, fork }: Pick<RolloutPlanView, 'schedule' | 'fork'>): string {
   if (schedule === undefined) return 'not known';
   const { first_start_at: at, holds } = schedule;
-  const why = holds.map(({ sentence, nodes }) => `${sentence} (${nodes === 1 ? '1 node' : `${nodes} nodes`})`);
+  const why = holds.map(({ sentence, nodes }) => `${sentence} (${nodesText(nodes)})`);
   const when = at === null ? 'never: its maintenance windows do not overlap' : at;
   const unheld =
     fork === undefined ? 'immediately' : `staged immediately; swapped when the node halts for ${forkText(fork)}`;
@@ -61,12 +105,12 @@ export function checksumsText({ current_checksum: now, planned_checksum: planned
 }
 
 /** How many hosts passed, would refuse and were not checked, e.g. `8 passed, 2 would refuse`. */
-export function hostChecksText({ passed, refusals, unchecked }: HostChecksView): string {
+function hostChecksText({ passed, refusals, unchecked }: HostChecksView): string {
   const [refusing, unknown] = [countNodes(refusals), countNodes(unchecked)];
   const counts = [`${passed} passed`];
   if (refusing > 0) counts.push(`${refusing} would refuse`);
   if (unknown > 0) counts.push(`${unknown} not checked`);
-  return `${counts.join(', ')}${passed > 0 ? ' (nothing was downloaded, so the release itself is not verified yet)' : ''}`;
+  return `${counts.join(', ')}${passed > 0 ? ' (each host verifies the release before it stops its node)' : ''}`;
 }
 
 /**
@@ -93,11 +137,6 @@ export function namesText(names: readonly string[], most = MOST_NAMES): string {
   return rest > 0 ? `${names.slice(0, most).join(', ')} and ${rest} more` : names.join(', ');
 }
 
-/** Downtimes are short, so those under 10 s are shown in tenths of a second. */
-function renderDowntime(ms: number): string {
-  return ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : renderDuration(ms);
-}
-
 /** What starting the plan will do, for the confirmation prompt. */
 export function startConsequence(plan: RolloutPlanView): string {
   const nodes = plan.batches.reduce((sum, batch) => sum + batch.nodes.length, 0);
@@ -106,7 +145,7 @@ export function startConsequence(plan: RolloutPlanView): string {
   const batches = plan.batches.length === 1 ? 'all in one batch' : `in ${plan.batches.length} batches`;
   const sentences = [
     ...(plan.downgrades ?? []).map(({ message }) => message),
-    `${nodes === 1 ? '1 node' : `${nodes} nodes`} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped during its upgrade.`,
+    `${nodesText(nodes)} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped during its upgrade.`,
     first?.canary ? `The canaries go first: ${namesText(first.nodes.map(({ node_name }) => node_name))}.` : '',
     plan.estimate.rollout_ms === null ? '' : `It takes ${estimateText(plan)}.`,
     plan.fork === undefined ? '' : `Each is staged now and swapped when it halts for ${forkText(plan.fork)}.`,

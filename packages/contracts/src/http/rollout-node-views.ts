@@ -138,7 +138,9 @@ export const rolloutNodeSchema = z
       .number()
       .int()
       .nullable()
-      .describe('How long the node was not running, in milliseconds; null if the agent has not reported it.'),
+      .describe(
+        'How long the node was not running, in milliseconds; null if the agent has not reported it. For an upgrade that was undone, the time from its stop until the previous version started.',
+      ),
   })
   .meta({ id: 'RolloutNode' });
 export type RolloutNodeView = z.infer<typeof rolloutNodeSchema>;

@@ -1,9 +1,10 @@
 import { nextStepOf } from '@hoodcloud/domain/explain/waiting-reasons';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
+import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
 import type { ReasonView } from '../common/fields.ts';
 import type { ChainView } from './chains.ts';
-import type { EventView } from './events.ts';
 import type { ForkProgress } from './fork-progress.ts';
+import { type Fact, MIGRATION_TEXTS, nodesText } from './plan-text.ts';
 import type { RolloutBatchesView, RolloutNodeView } from './rollout-node-views.ts';
 import type { RolloutDetail, RolloutView } from './rollout-views.ts';
 
@@ -13,10 +14,10 @@ const NAMED_VERSIONS = 3;
 export function versionsOf(rollout: RolloutView & Partial<Pick<RolloutDetail, 'source_versions'>>): string {
   const all = rollout.source_versions ?? [];
   const named = all.length > NAMED_VERSIONS ? `${all[0]} … ${all.at(-1)}` : all.join(', ');
-  const source = named || (rollout.source_version ?? 'previous version');
-  return rollout.direction === 'rollback'
-    ? `${rollout.target_version} → ${source} (rollback)`
-    : `${source} → ${rollout.target_version}`;
+  const { target_version: target, direction } = rollout;
+  const source = named || rollout.source_version;
+  if (direction === 'rollback') return source ? `${target} → ${source} (rollback)` : `rollback of ${target}`;
+  return source ? `${source} → ${target}` : `to ${target}`;
 }
 
 /** The rollout's progress, e.g. `3 of 4 succeeded, 1 failed`. */
@@ -27,9 +28,9 @@ export function progressOf(rollout: RolloutView): string {
   return `${succeeded} of ${total} succeeded, ${failed} failed${rest}`;
 }
 
-/** The name of a batch. Batch 0 of a canary rollout is called `canary`. */
+/** The name of a batch: its number, counted from 1, or `canary`. */
 export function batchName(rollout: Pick<RolloutView, 'strategy'>, batchIndex: number): string {
-  return rollout.strategy === 'canary' && batchIndex === 0 ? 'canary' : String(batchIndex);
+  return rollout.strategy === 'canary' && batchIndex === 0 ? 'canary' : String(batchIndex + 1);
 }
 
 /** The node's batch: `-` for none, and `3 late` for a node that was added during the rollout. */
@@ -47,9 +48,9 @@ type BatchRangeView = RolloutBatchesView['items'][number];
 export function batchRangeName(rollout: Pick<RolloutView, 'strategy'>, range: BatchRangeView): string {
   const { first_batch: first, last_batch: last } = range;
   if (first < 0) return 'skipped';
-  if (first !== last) return `batches ${first} to ${last}`;
+  if (first !== last) return `batches ${first + 1} to ${last + 1}`;
   const name = batchName(rollout, first);
-  return name === String(first) ? `batch ${name}` : name;
+  return name === 'canary' ? name : `batch ${name}`;
 }
 
 /** `4 in progress, 6 succeeded` */
@@ -87,7 +88,7 @@ export function forkReadinessText({ phase, readiness: { ready, total } }: ForkPr
 
 /** The messages of the reasons, on one line. */
 export function messagesOf(reasons: readonly ReasonView[]): string {
-  return reasons.map(({ sentence }) => sentence).join(' ');
+  return [...new Set(reasons.map(({ sentence }) => sentence))].join(' ');
 }
 
 /** Why a rollout's node has its status, or what went wrong after it succeeded. */
@@ -99,30 +100,6 @@ export function nodeMessagesOf({ why, regression }: RolloutNodeView): string {
 export function nextStep(reasons: readonly ReasonView[]): string | null {
   const steps = reasons.flatMap(({ code }) => nextStepOf(code) ?? []);
   return steps.find((step) => !step.startsWith('Nothing')) ?? null;
-}
-
-/** An event on one line, with the operator's reason in quotes if one was given. */
-export function eventText({ kind, data }: Pick<EventView, 'kind' | 'data'>): string {
-  const said = typeof data.reason === 'string' && data.reason !== '' ? `: “${data.reason}”` : '';
-  return `${happeningText({ kind, data })}${said}`;
-}
-
-/** What happened, in a few words. `reasonText` gives the reason. */
-export function happeningText({ kind, data }: Pick<EventView, 'kind' | 'data'>): string {
-  const phase = typeof data.phase === 'string' ? data.phase : null;
-  const to = typeof data.to === 'string' ? data.to.replaceAll('_', ' ') : null;
-  if (kind === 'node_upgrade_phase_changed') return phase ?? to ?? 'phase changed';
-  if (kind === 'rollout_control_ordered' || kind === 'group_control_ordered')
-    return `requested: ${String(data.kind ?? data.control ?? '?')}`;
-  if (kind.startsWith('node_upgrade_') && to) return phase ? `${to} (${phase})` : to;
-  if (kind === 'node_state_changed' && to) return `node is ${to}`;
-  return kind.replaceAll('_', ' ');
-}
-
-/** The reason that the operator gave, or else the message of the event's reason; null if there is neither. */
-export function reasonText({ reason, data }: EventView): string | null {
-  const said = typeof data.reason === 'string' && data.reason !== '' ? data.reason : null;
-  return said ?? reason?.sentence ?? null;
 }
 
 /** How old a release of a chain must be, in words. */
@@ -143,4 +120,54 @@ export function startApprovalText(trust: ChainView['trust']): string | undefined
 /** Where a chain's artifacts may come from, in words. */
 export function originsText(trust: ChainView['trust']): string | undefined {
   return trust ? (trust.allowed_origins?.join(', ') ?? 'anywhere') : undefined;
+}
+
+/** An upgrade that was undone is stored as `failed` or as `rolled_back`, depending on who noticed. Both read the same. */
+export function attemptStatusText(node: {
+  status: string;
+  upgrade_phase: unknown;
+  status_reason: ReasonView | null;
+}): string {
+  const { code, params } = node.status_reason ?? {};
+  const isUndone = node.upgrade_phase === 'ROLLED_BACK' && params?.direction !== 'rollback';
+  if (isUndone && code === 'upgrade_untouched') return 'failed, unchanged';
+  const hasFailed = code === 'health_failed' || (code === 'upgrade_rolled_back' && node.status === 'rolled_back');
+  return isUndone && hasFailed ? 'failed, rolled back' : node.status.replaceAll('_', ' ');
+}
+
+/** The settings of a rollout. */
+export function rolloutFacts(rollout: RolloutDetail): Fact[] {
+  const { strategy, canary_size: canaries, upgrade_id: manifest, manifest_drift: drift } = rollout;
+  const first = strategy === 'canary' ? `${canaries} ${canaries === 1 ? 'canary' : 'canaries'} first, then ` : '';
+  const stale =
+    drift === 'changed' || drift === 'missing' ? ` (${drift} since creation; the rollout uses its stored copy)` : '';
+  const swap = rollout.activation === 'rollout' ? '' : ', where each agent swaps the binary by itself';
+  return [
+    ['Strategy', strategy === 'all_at_once' ? 'all at once' : `${first}${nodesText(rollout.batch_size)} at a time`],
+    [
+      'Health check',
+      rollout.skip_validation ? 'skipped' : `each node is observed for ${renderDuration(rollout.health_wait_ms)}`,
+    ],
+    ['Starts at', rollout.start_at ?? undefined],
+    ['At height', rollout.start_at_height === null ? undefined : `${rollout.start_at_height}${swap}`],
+    ['Windows', rollout.windows?.map(weeklyWindowText).join('; ')],
+    ['Staging', rollout.stage ? 'every node downloads the release in advance' : undefined],
+    ['Failed nodes', rollout.retry_failed ? 'retried' : undefined],
+    ['Late nodes', rollout.late_nodes === 'include' ? 'upgraded last' : undefined],
+    ['Data migration', MIGRATION_TEXTS[rollout.migration_type]],
+    ['Recovery plan', rollout.recovery_plan ?? undefined],
+    ['Manifest', manifest === null ? undefined : manifest + stale],
+  ];
+}
+
+/** How many nodes have failed, and when that pauses the rollout. */
+export function thresholdText(rollout: RolloutDetail): string {
+  const { counted_failures: failed, failure_threshold: share, min_attempted: least, max_failures: most } = rollout;
+  const soFar = failed === 0 ? '' : `${failed} of ${nodesText(rollout.attempted_nodes)} failed so far. `;
+  if (rollout.threshold_ignored)
+    return `${soFar}The threshold is ignored: the rollout continues regardless of failures.`;
+  if (most === 0 || (share === 0 && least <= 1)) return `${soFar}Pauses at the first failure.`;
+  const from = least > 1 ? ` once ${least} were attempted` : '';
+  const absolute = most === null ? '' : `, or more than ${nodesText(most)}`;
+  return `${soFar}Pauses if more than ${Math.round(share * 1000) / 10} % fail${from}${absolute}.`;
 }

@@ -148,7 +148,7 @@ it('raises upgrade_stalled when the wait is over and the node is running but has
   await validator.run(fixture.at(31));
   const incidents = await incidentsOf(node.nodeId);
   expect(incidents).toMatchObject([{ category: 'upgrade_stalled', severity: 'warning' }]);
-  expect(incidents[0]?.summary).toMatch(/did not pass its health check in time\. application_health is unknown/);
+  expect(incidents[0]?.summary).toMatch(/did not pass its health check in time\. Its health is unknown/);
 });
 
 it('waits for a heartbeat past the time, then fails with the reason', async () => {

@@ -184,12 +184,12 @@ function risks(
     if (!endangersQuorum({ down, of: total })) continue;
     if (measure === 'power') {
       const held = 'the quorum guard will delay some of its nodes.';
-      found.push(`Batch ${batch_index} is ${Math.ceil((100 * down) / total)} % of the voting power: ${held}`);
+      found.push(`Batch ${batch_index + 1} is ${Math.ceil((100 * down) / total)} % of the voting power: ${held}`);
       continue;
     }
     const where = zone === null ? 'of this chain and type' : `in zone ${zone}`;
     const share = Math.round((100 * down) / total);
-    found.push(`Batch ${batch_index} takes ${down} of ${total} nodes ${where} down at once (${share} %).`);
+    found.push(`Batch ${batch_index + 1} takes ${down} of ${total} nodes ${where} down at once (${share} %).`);
   }
   for (const { path, nodes, change, edited_on_host } of plan.config_diffs) {
     if (!edited_on_host || change === 'unchanged') continue;

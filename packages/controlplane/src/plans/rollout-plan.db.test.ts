@@ -258,8 +258,8 @@ describe('the estimate of a plan', () => {
       { measure: 'nodes', zone: 'us', batch_index: 0, down: 1, total: 1 },
     ]);
     expect(warnings).toEqual([
-      'Batch 0 takes 3 of 3 nodes of this chain and type down at once (100 %).',
-      'Batch 0 takes 2 of 2 nodes in zone eu down at once (100 %).',
+      'Batch 1 takes 3 of 3 nodes of this chain and type down at once (100 %).',
+      'Batch 1 takes 2 of 2 nodes in zone eu down at once (100 %).',
     ]);
     const one = await plan({ ...AUTO, batch_size: 1 });
     expect(one.warnings.filter((warning) => warning.includes('of this chain'))).toEqual([]);

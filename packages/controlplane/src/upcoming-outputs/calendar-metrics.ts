@@ -24,7 +24,7 @@ export function calendarInstruments(registry: Registry, lead: () => boolean = ()
       },
     });
   return {
-    upgrades: gauge('hoodcloud_upcoming_upgrades', ['chain', 'state'], 'Upgrades that are neither done nor cancelled.'),
+    upgrades: gauge('hoodcloud_upcoming_upgrades', ['chain', 'state'], 'Upgrades that are neither done nor canceled.'),
     seconds: gauge(
       'hoodcloud_next_upgrade_seconds',
       ['chain', 'prepared'],

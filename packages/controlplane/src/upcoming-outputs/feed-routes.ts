@@ -15,7 +15,7 @@ export function feedRoutes(db: Database): (api: FastifyInstance) => void {
       summary: 'Get the calendar as an iCalendar feed',
       description:
         'Returns one event for each upgrade that has an estimated time or a deadline. Proposed upgrades are ' +
-        'tentative, and done or cancelled ones stay for 30 days. Calendar applications cannot send headers, so ' +
+        'tentative, and done or canceled ones stay for 30 days. Calendar applications cannot send headers, so ' +
         'they authenticate with `key`.',
       tags: ['upcoming'],
       querystring: calendarFeedQuerySchema,

@@ -2,6 +2,7 @@ import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine, printable } from '@hoodcloud/domain/text/printable';
+import { upcomingStateText } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { FeedEntry } from './feed-entries.ts';
 
 /** A property as jCal (RFC 7265) writes it. */
@@ -40,7 +41,10 @@ function eventOf({ upgrade, startsAt, sequence, changedAt }: FeedEntry): Propert
     text('status', status),
     text('transp', 'TRANSPARENT'),
     // Some applications ignore STATUS, so the summary repeats it.
-    text('summary', oneLine(`${chain}: upgrade ${name} (${status === 'CONFIRMED' ? readiness : state})`)),
+    text(
+      'summary',
+      oneLine(`${chain}: upgrade ${name} (${status === 'CONFIRMED' ? readiness : upcomingStateText(state)})`),
+    ),
     text('description', descriptionOf(upgrade)),
     ...page,
   ];

@@ -12,7 +12,7 @@ import {
   type ReminderFacts,
   type ReminderStep,
 } from '@hoodcloud/domain/upcoming/reminder';
-import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
+import { isClosed, upcomingStateText } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { Db } from '../db/database.ts';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { type NewIncident, openIncident, restateIncident } from '../incidents/open-incident.ts';
@@ -145,7 +145,7 @@ function whatIsMissing({ gaps, readiness }: Upgrade): string {
 async function whyEnded(tx: Db, { details }: CalendarIncident): Promise<string> {
   const upgrade = await readUpcomingUpgrade(tx, (details as { upcoming_id: string }).upcoming_id);
   if (upgrade === null) return 'the upgrade is no longer in the calendar';
-  if (isClosed(upgrade.state) || isMissedFork(upgrade)) return `the upgrade is ${upgrade.state}`;
+  if (isClosed(upgrade.state) || isMissedFork(upgrade)) return `the upgrade is ${upcomingStateText(upgrade.state)}`;
   if (isPrepared(upgrade)) return 'the upgrade is ready';
   return upgrade.state === 'proposed' ? 'the proposal has changed' : 'the date of the upgrade has changed';
 }

@@ -1,6 +1,6 @@
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { happeningText, reasonText } from '@hoodcloud/contracts/http/event-text';
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
-import { happeningText, reasonText } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Text } from '@mantine/core';
 import { Link } from 'react-router';
 import { localClock, localTime } from '../api/local-time.ts';

@@ -1,6 +1,7 @@
 import { Fragment, type ReactNode } from 'react';
+import { localTimes } from '../api/local-time.ts';
 
-/** Pairs of name and value; those without a value are omitted. */
+/** Pairs of name and value; those without a value are omitted, and timestamps become local times. */
 export function Facts({ of }: { readonly of: readonly (readonly [string, ReactNode])[] }) {
   return (
     <dl className="facts">
@@ -9,7 +10,7 @@ export function Facts({ of }: { readonly of: readonly (readonly [string, ReactNo
         .map(([name, value]) => (
           <Fragment key={name}>
             <dt>{name}</dt>
-            <dd>{value}</dd>
+            <dd>{typeof value === 'string' ? localTimes(value) : value}</dd>
           </Fragment>
         ))}
     </dl>

@@ -14,6 +14,9 @@ export function NodeStateMark({
   const { display_state: state, online } = node;
   const text = stateText(node);
   if (state === 'healthy' && !(online && isCurrent)) return <StatusMark status="unknown" text={`was ${text}`} />;
-  const isTroubled = state === 'stalled' || (state === 'healthy' && componentProblems(node).length > 0);
+  const isTroubled =
+    state === 'stalled' ||
+    (state === 'syncing' && node.sync_status !== 'syncing') ||
+    (state === 'healthy' && componentProblems(node).length > 0);
   return <StatusMark status={isTroubled ? 'warning' : state} text={text} />;
 }

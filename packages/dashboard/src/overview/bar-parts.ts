@@ -1,4 +1,5 @@
 import type { ChainSummary, HealthCounts, RunningView } from '@hoodcloud/contracts/http/overview';
+import { healthClassText } from '@hoodcloud/contracts/http/overview-text';
 import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/health-class';
 import type { BarPart } from '../components/stacked-bar.tsx';
 
@@ -16,7 +17,11 @@ const VERSION_COLORS = ['#748ffc', '#cc5de8', '#66d9e8'] as const;
 const UNIFORM = 'color-mix(in srgb, #748ffc 40%, var(--surface))';
 
 export function healthParts(health: HealthCounts): BarPart[] {
-  return HEALTH_CLASSES.map((name) => ({ name, count: health[name], color: HEALTH_COLORS[name] }));
+  return HEALTH_CLASSES.map((name) => ({
+    name: healthClassText(name),
+    count: health[name],
+    color: HEALTH_COLORS[name],
+  }));
 }
 
 /** The most common versions, and the rest as one part. */

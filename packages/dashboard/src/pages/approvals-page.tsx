@@ -82,7 +82,7 @@ function whoMay({ needs, two_person_approval: two, created_by: creator }: Approv
     : 'anyone with the operate scope';
 }
 
-const WANTED = { approve: 'approve_canary', decide: 'resume', start: 'start' } as const;
+const WANTED = { approve: 'approve_canary', decide: null, start: 'start' } as const;
 
 function OfRollout({ one: { subject_id: id, needs, refusal } }: { readonly one: ApprovalView }) {
   return (

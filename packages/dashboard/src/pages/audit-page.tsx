@@ -1,7 +1,7 @@
 import { EVENT_KINDS } from '@hoodcloud/contracts/common/event-kinds';
 import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { happeningText, reasonText } from '@hoodcloud/contracts/http/event-text';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { happeningText, reasonText } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Group, Select, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { Link } from 'react-router';

@@ -1,3 +1,4 @@
+import { upcomingStateText } from '@hoodcloud/domain/upcoming/upcoming-state';
 import '../upcoming/upcoming.css';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import { Button, Group, SegmentedControl, Text } from '@mantine/core';
@@ -13,7 +14,7 @@ import { SourceList } from '../upcoming/source-list.tsx';
 const FILTERS = [
   { value: 'open', label: 'Open' },
   { value: 'done', label: 'Done' },
-  { value: 'cancelled', label: 'Cancelled' },
+  { value: 'cancelled', label: 'Canceled' },
 ];
 
 /** The calendar: every chain's upgrades by day, and the sources that announce them. */
@@ -49,7 +50,7 @@ export function UpcomingPage() {
           {(data) =>
             itemsOf(data).length === 0 ? (
               <Text className="surface" p="lg" c="dimmed">
-                {state === 'open' ? 'No upgrade has been announced.' : `No upgrade is ${state}.`}
+                {state === 'open' ? 'No upgrade has been announced.' : `No upgrade is ${upcomingStateText(state)}.`}
               </Text>
             ) : (
               <Agenda upgrades={itemsOf(data)} />

@@ -1,16 +1,6 @@
-import {
-  artifactText,
-  estimateText,
-  hooksText,
-  hostChecksText,
-  hostFindingText,
-  scheduleText,
-  shareText,
-} from '@hoodcloud/contracts/http/plan-text';
+import { artifactText, hostFindingText, planFacts, upgradeText } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
-import { forkText } from '@hoodcloud/domain/fork/fork';
 import type { ReactNode } from 'react';
-import { localTimes } from '../api/local-time.ts';
 import { Facts } from '../components/facts.tsx';
 import { Panel } from '../components/panel.tsx';
 import { ConfigDiffs } from './config-diffs.tsx';
@@ -65,8 +55,7 @@ export function PlanPanels({ plan }: { readonly plan: RolloutPlanView }) {
   );
 }
 
-function factsOf(plan: RolloutPlanView): [string, ReactNode][] {
-  const sources = plan.sources.map(({ version, nodes }) => `${version ?? 'unknown'} (${nodes})`).join(', ');
+function factsOf(plan: RolloutPlanView): (readonly [string, ReactNode])[] {
   const artifacts = plan.artifact_checks.map(({ platform, url, ...check }): [string, ReactNode] => [
     platform === null ? 'Artifact' : `Artifact for ${platform}`,
     <>
@@ -77,17 +66,5 @@ function factsOf(plan: RolloutPlanView): [string, ReactNode][] {
       <span className="mono">{check.checksum}</span>
     </>,
   ]);
-  const vendor = hooksText(plan);
-  return [
-    ['Upgrade', `${plan.binary_name ?? '?'} ${sources || 'nothing'} → ${plan.target_version ?? '?'}`],
-    ...artifacts,
-    ...(plan.fork === undefined ? [] : [['Fork', forkText(plan.fork)] as [string, ReactNode]]),
-    ['Migration', `${plan.migration_type}, rollback tier ${plan.rollback_tier}`],
-    ['Duration', estimateText(plan)],
-    ['First start', localTimes(scheduleText(plan))],
-    ['Down at once', plan.shares.map(shareText).join('; ')],
-    ...(vendor === null ? [] : [['Hooks', vendor] as [string, ReactNode]]),
-    ...(plan.host_checks ? [['Host checks', hostChecksText(plan.host_checks)] as [string, ReactNode]] : []),
-    ['Failure limit', plan.failures_allowed === null ? 'no limit' : String(plan.failures_allowed)],
-  ];
+  return [['Upgrade', upgradeText(plan)], ...artifacts, ...planFacts(plan)];
 }

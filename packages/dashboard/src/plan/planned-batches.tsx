@@ -1,3 +1,4 @@
+import { namesText } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { Text } from '@mantine/core';
 import { type PlannedRange, plannedRanges } from './batch-ranges.ts';
@@ -36,11 +37,10 @@ function cellsOf({ first, nodes }: PlannedRange) {
 
 function nameOf({ first, last, canary }: PlannedRange): string {
   if (canary) return 'canary';
-  return first === last ? `batch ${first}` : `batches ${first}–${last}`;
+  return first === last ? `batch ${first + 1}` : `batches ${first + 1} to ${last + 1}`;
 }
 
 function textOf({ first, last, of, nodes, names }: PlannedRange): string {
   const each = `${of === null ? '' : `${of}: `}${first === last ? '' : `${nodes} each: `}`;
-  const rest = names.length - MOST_NAMES;
-  return `${each}${names.slice(0, MOST_NAMES).join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
+  return each + namesText(names, MOST_NAMES);
 }

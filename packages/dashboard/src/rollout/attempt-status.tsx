@@ -1,5 +1,6 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { missedText, watchedText } from '@hoodcloud/contracts/http/signing-text';
+import { attemptStatusText } from '@hoodcloud/contracts/http/view-text';
 import type { ReactNode } from 'react';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useNow } from '../components/use-now.ts';
@@ -8,11 +9,7 @@ import { useNow } from '../components/use-now.ts';
 export function AttemptStatus({ node }: { readonly node: RolloutNodeView }): ReactNode {
   return (
     <>
-      {node.regression ? (
-        <StatusMark status="critical" text={node.status.replace('_', ' ')} />
-      ) : (
-        <StatusMark status={node.status} />
-      )}
+      <StatusMark status={node.regression ? 'critical' : node.status} text={attemptStatusText(node)} />
       {node.missed && <div className="batch-text">missed: {missedText(node.missed)}</div>}
       {(node.watched_until || node.regression) && <Watched node={node} />}
     </>

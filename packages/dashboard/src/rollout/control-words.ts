@@ -35,7 +35,9 @@ export function wordsOf(kind: RolloutControlKind, rollout: RolloutDetail): Contr
   if (rollout.direction === 'rollback') return { ...CONTROL_WORDS[kind], ...ROLLBACK_WORDS[kind] };
   const hasNodesToSwap = rollout.status === 'pending' || rollout.pending_nodes > 0;
   const isArmedFork = rollout.fork !== null && rollout.activation !== 'rollout' && hasNodesToSwap;
-  return { ...CONTROL_WORDS[kind], ...(isArmedFork && ARMED_FORK_WORDS[kind]) };
+  // After a failure, resuming spreads the release, so it must not look like the usual next step.
+  const isRisky = kind === 'resume' && rollout.status_reason?.code !== 'paused_by_operator';
+  return { ...CONTROL_WORDS[kind], ...(isRisky && { grave: true }), ...(isArmedFork && ARMED_FORK_WORDS[kind]) };
 }
 
 const ROLLBACK_WORDS: Partial<Record<RolloutControlKind, Partial<ControlWords>>> = {

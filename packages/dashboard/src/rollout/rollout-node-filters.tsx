@@ -31,10 +31,12 @@ export function RolloutNodeFilters({
       <NumberInput
         label="Batch"
         placeholder="any"
-        min={0}
+        min={1}
         allowDecimal={false}
-        value={filter.batch ?? ''}
-        onChange={(batch) => onChange({ ...filter, batch: typeof batch === 'number' ? batch : undefined })}
+        value={filter.batch === undefined ? '' : filter.batch + 1}
+        onChange={(batch) =>
+          onChange({ ...filter, batch: typeof batch === 'number' && batch > 0 ? batch - 1 : undefined })
+        }
         hideControls
       />
     </Group>

@@ -1,7 +1,6 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { thresholdText } from '@hoodcloud/contracts/http/view-text';
 import { Text } from '@mantine/core';
-
-const percent = (ratio: number) => `${Math.round(ratio * 1000) / 10} %`;
 
 /** The failure ratio (the bar) against the threshold that pauses the rollout (the line). */
 export function ThresholdGauge({ rollout }: { readonly rollout: RolloutDetail }) {
@@ -15,16 +14,8 @@ export function ThresholdGauge({ rollout }: { readonly rollout: RolloutDetail })
         <div className="gauge-limit" style={{ left: `${(limit / scale) * 100}%` }} />
       </div>
       <Text size="sm" mt="xs">
-        {failed} of {attempted} attempted nodes failed ({percent(ratio)}). {limitText(rollout)}
+        {thresholdText(rollout)}
       </Text>
     </div>
   );
-}
-
-function limitText(rollout: RolloutDetail): string {
-  if (rollout.threshold_ignored) return 'The threshold is ignored: the rollout continues regardless of failures.';
-  const { failure_threshold: ratio, min_attempted: least, max_failures: most } = rollout;
-  const absolute = most === null ? '' : `, or more than ${most} nodes`;
-  const from = least > 1 ? ` once ${least} were attempted` : '';
-  return `The rollout pauses above ${percent(ratio)}${from}${absolute}.`;
 }

@@ -1,5 +1,6 @@
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
+import { upcomingStateText } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { Link } from 'react-router';
 import { localTime } from '../api/local-time.ts';
 import { StackedBar } from '../components/stacked-bar.tsx';
@@ -22,7 +23,7 @@ export function UpcomingLink({ upgrade: { id, chain_profile_id, name } }: Of) {
 export function StatePill({ upgrade }: Of) {
   return (
     <span className="pill" data-tone={toneOf(upgrade)}>
-      {upgrade.state.replace('_', ' ')}
+      {upcomingStateText(upgrade.state)}
     </span>
   );
 }

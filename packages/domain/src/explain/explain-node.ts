@@ -60,7 +60,7 @@ function pendingReasons(why: RolloutExplanation, row: RolloutNodeFacts): Reason[
   const { turn, context } = why;
   if (turn !== null && row.batchIndex > turn.batch) {
     const canaries = context.snapshot.rollout.strategy === 'canary' && turn.batch === 0;
-    const before = canaries ? 'the canaries' : `batch ${turn.batch}`;
+    const before = canaries ? 'the canaries' : `batch ${turn.batch + 1}`;
     const params = { batch: row.batchIndex, before, count: turn.inFlight, open: turn.notBegun };
     return [reason('batch_waits', params), ...ahead(why)];
   }

@@ -43,7 +43,7 @@ describe('waiting reasons', () => {
 
   it('reports to a later batch what the batch before it waits for', () => {
     expect(answerOf(WHY_CASES.batch_waits(NOW), NOW).map(messageOf)).toEqual([
-      'Batch 1 waits for batch 0: 1 node in flight, 1 not started.',
+      'Batch 2 waits for batch 1: 1 node in flight, 1 not started.',
     ]);
   });
 });

@@ -28,8 +28,10 @@ const RETRY_SKIPPED = 'If the node should be upgraded, fix the cause and retry i
 const CHECK_HOST = 'Check the host: its agent is down or cannot reach the gateway.';
 const CHECK_NODE = "Read the node's log. If the health check times out, the upgrade is rolled back automatically.";
 const READ_NODE_LOG = "Read the node's log.";
-const INVESTIGATE = 'Find out why they failed, then resume, force or roll back.';
-const CANARY = 'Check the canary, then resume to continue anyway, or roll back.';
+const INVESTIGATE =
+  'See why they failed (hoodctl rollout logs), then roll back or cancel. Resume only if the release is not the cause.';
+const CANARY =
+  'See what happened to the canary (hoodctl rollout nodes), then cancel or roll back. Resume only if the release is not the cause.';
 const COMPONENT = "Check that component's rollout.";
 
 /**

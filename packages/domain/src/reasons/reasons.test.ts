@@ -33,3 +33,9 @@ test('says that an agent without a heartbeat has never reported', () => {
     'The agent of val-1 has never reported.',
   );
 });
+
+test('a failed rollback is not worded as a failed upgrade', () => {
+  expect(messageOf(reason('upgrade_rolled_back', { error: 'it panics', direction: 'rollback' }))).toBe(
+    'The previous version could not be restored: it panics',
+  );
+});

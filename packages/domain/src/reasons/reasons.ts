@@ -299,17 +299,40 @@ export function severityOf({ code, params }: Pick<Reason, 'code' | 'params'>): R
   return severity === 'info' && params.detail !== undefined && sentence.endsWith('{detail?}') ? 'warning' : severity;
 }
 
+/** A failed rollback has these codes too, but their sentences would say that the node was rolled back. */
+const FAILED_UPGRADES: readonly ReasonCode[] = ['upgrade_rolled_back', 'upgrade_untouched', 'failed_rollback'];
+
+const VALUE_WORDS: Readonly<Record<string, string>> = {
+  'application_health ok': 'is healthy',
+  'application_health degraded': 'is degraded',
+  'application_health critical': 'is unhealthy',
+  'application_health unknown': 'does not report its health',
+  'sync_status synced': 'is synced',
+  'sync_status syncing': 'is catching up',
+  'sync_status stalled': 'gets no new blocks',
+  'sync_status unknown': 'does not report whether it is synced',
+  'state maintenance': 'in maintenance',
+};
+
+/** Parameters keep the API's values. People read words, and count batches from 1. */
+function inWords(name: string, value: string | number): string | number {
+  if (name === 'batch' && typeof value === 'number') return value + 1;
+  return VALUE_WORDS[`${name} ${value}`] ?? value;
+}
+
 /**
  * Renders the reason's message. `{name}` is a parameter and `{name nodes}` is a count with its noun ("1 node", "2
  * nodes"); a missing one shows as `?`. `{name?}` is optional text.
  */
 export function messageOf({ code, params }: Pick<Reason, 'code' | 'params'>): string {
   if (code === 'agent_offline' && params.since === 'ever') return `The agent of ${params.node} has never reported.`;
+  if (params.direction === 'rollback' && FAILED_UPGRADES.includes(code))
+    return `The previous version could not be restored: ${params.error}`;
   return REASONS[code].sentence.replace(
     /\{(\w+)(\?)?(?: (\w+)s)?\}/g,
     (_, name: string, optional?: string, noun?: string) => {
       if (optional) return params[name] === undefined ? '' : ` ${params[name]}`;
-      const value = params[name] ?? '?';
+      const value = inWords(name, params[name] ?? '?');
       if (noun === undefined) return String(value);
       return `${value} ${noun}${value === 1 ? '' : 's'}`;
     },

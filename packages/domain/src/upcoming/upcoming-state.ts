@@ -22,3 +22,8 @@ export function isClosed(state: UpcomingState): boolean {
 /** Why an upgrade is `cancelled`. */
 export const CANCEL_CAUSES = ['withdrawn', 'replaced', 'superseded', 'dismissed'] as const;
 export type CancelCause = (typeof CANCEL_CAUSES)[number];
+
+/** A state in prose, where `cancelled` is spelled as it is for rollouts. */
+export function upcomingStateText(state: string): string {
+  return state === 'cancelled' ? 'canceled' : state.replace('_', ' ');
+}

@@ -148,5 +148,7 @@ export function describeEnd(view: UnitView): string {
   if (view.result === 'timeout') return 'it did not become ready within its start timeout';
   if (view.exitedBySignal) return `it was killed by signal ${view.exitStatus}`;
   if (view.exitStatus === 203) return 'it could not be executed (status 203/EXEC)';
+  // The status is that of the main process, which a forking unit or a failed ExecStartPre= never had.
+  if (view.result === 'exit-code' && view.exitStatus === 0) return 'a start command of its unit exited with an error';
   return `it exited with code ${view.exitStatus}`;
 }

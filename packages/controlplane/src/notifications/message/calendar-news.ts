@@ -9,7 +9,7 @@ export function calendarNews({ data }: EventView): string | null {
   if (from === to) return null;
   // The first poll of a source also finds upgrades that are long past.
   if (from === null && (isClosed(to) || to === 'missed')) return null;
-  if (to === 'cancelled') return cancel_cause === 'superseded' || cancel_cause === 'dismissed' ? null : to;
+  if (to === 'cancelled') return cancel_cause === 'superseded' || cancel_cause === 'dismissed' ? null : 'canceled';
   if (to === 'missed' || (to === 'proposed' && from === null)) return to;
   if (from === null) return 'announced';
   return from === 'proposed' ? 'scheduled' : null;

@@ -22,6 +22,8 @@ import { takeResults } from './take-results.ts';
 import { whatRuns } from './what-runs.ts';
 
 const ACTOR = 'system:rollout';
+/** The most that the column holds. */
+const MAX_DOWNTIME_MS = 2 ** 31 - 1;
 
 /**
  * Spec `MarkNodeUpgradeFailed`: finishes an unsuccessful attempt. One transaction records the status, phase, node state
@@ -42,23 +44,25 @@ export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error
 /** Ends the attempt of a locked row as `end` says. */
 export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow, end: AttemptEnd): Promise<void> {
   const rollout = await tx.selectFrom('rollouts').selectAll().where('id', '=', ref.rolloutId).executeTakeFirstOrThrow();
+  const downtime = await undoneDowntime(tx, ref);
   await transitionRolloutNode(tx, {
     ...ref,
     from: row.status,
     to: end.status,
     ...(end.phase && { phase: end.phase }),
-    reason: end.reason,
+    reason: withDirection(row, end.reason),
     actor: ACTOR,
     facts: {
       error_message: failureMessage(row, end.reason),
       error_code: end.errorCode ?? (await errorCode(tx, ref)),
+      ...(downtime > 0 && { downtime_ms: downtime }),
       log_tail: json(await failureLog(tx, ref)),
     },
   });
   await leaveMaintenance(tx, {
     nodeId: ref.nodeId,
     rolloutId: ref.rolloutId,
-    reason: end.reason,
+    reason: withDirection(row, end.reason),
     actor: ACTOR,
     to: end.nodeState === 'prior' ? await priorState(tx, ref.nodeId) : end.nodeState,
   });
@@ -67,12 +71,19 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
   await wakeRollout(tx, ref.rolloutId);
 }
 
-/** Some reasons speak of an upgrade. For a failed rollback, they would say that the node was rolled back. */
-export function failureMessage({ attempt_direction: direction }: RolloutNodeRow, why: Reason): string {
-  const speaksOfUpgrade = ['upgrade_rolled_back', 'upgrade_untouched', 'failed_rollback'].includes(why.code);
-  return direction === 'rollback' && speaksOfUpgrade
-    ? `The previous version could not be restored: ${why.params.error}`
-    : messageOf(why);
+/** A failed rollback shares its codes with a failed upgrade, and is worded differently. */
+function withDirection({ attempt_direction: direction }: RolloutNodeRow, why: Reason): Reason {
+  return direction === 'rollback' ? { ...why, params: { ...why.params, direction } } : why;
+}
+
+export function failureMessage(row: RolloutNodeRow, why: Reason): string {
+  return messageOf(withDirection(row, why));
+}
+
+/** From the stop until the restored version started; 0 if nothing was restored. */
+async function undoneDowntime(tx: Db, ref: AttemptRef): Promise<number> {
+  const result = resultOf((await findCommand(tx, ref, 'COMPENSATE')) ?? (await findCommand(tx, ref, 'UPGRADE')));
+  return result?.outcome === Outcome.ROLLED_BACK ? Math.min(result.downtimeMs, MAX_DOWNTIME_MS) : 0;
 }
 
 export async function loadEvidence(
@@ -171,7 +182,7 @@ async function raiseIncident(
     dedupeKey: attemptIdOf(ref),
     summary: `${what}. ${runs} ${failureMessage(row, end.reason)} ${next}`,
     recoveryPlan: rollout.recovery_plan,
-    reason: end.reason,
+    reason: withDirection(row, end.reason),
     actor: ACTOR,
   });
 }

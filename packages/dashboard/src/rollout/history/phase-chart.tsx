@@ -57,7 +57,7 @@ export function PhaseChart({
             <Track spans={spans} origin={originOf(spans)} length={length} />
             <span className="phase-result">
               {node.status === 'succeeded' && node.downtime_ms !== null ? null : <StatusMark status={node.status} />}
-              {node.downtime_ms !== null && ` down ${downtimeText(node.downtime_ms)}`}
+              {node.downtime_ms !== null && ` (${downtimeText(node.downtime_ms)} downtime)`}
             </span>
           </li>
         ))}

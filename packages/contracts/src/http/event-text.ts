@@ -1,0 +1,39 @@
+import type { EventView } from './events.ts';
+import { attemptStatusText } from './view-text.ts';
+
+/** The kinds whose own name does not tell an operator what happened. */
+const KIND_TEXTS: Partial<Record<EventView['kind'], string>> = {
+  rollout_progress: 'node counts updated',
+  rollback_initiated: 'rollback started',
+  group_rollback_initiated: 'group rollback started',
+  group_partial: 'group ended with only some components upgraded',
+  node_version_named: 'running version identified',
+  node_upgrade_picked_up: 'added to the rollout',
+  node_agent_upgrade: 'agent upgrade',
+  config_drift_overwritten: 'local config changes overwritten',
+};
+
+const words = (name: unknown): string => String(name).replaceAll('_', ' ').toLowerCase();
+
+/** What happened, in a few words. `reasonText` gives the reason. */
+export function happeningText({ kind, data, reason }: EventView): string {
+  const { to, phase } = data;
+  if (kind === 'node_upgrade_phase_changed') return words(phase ?? to ?? 'phase changed');
+  if (kind.endsWith('_control_ordered')) return `${words(data.kind ?? data.control ?? 'action')} requested`;
+  if (kind === 'node_state_changed' && to) {
+    if (to === 'maintenance') return 'maintenance started';
+    const isUnread = to === 'syncing' && reason?.params.sync_status !== 'syncing';
+    return isUnread ? 'health not confirmed' : `node is ${words(to)}`;
+  }
+  if (kind.startsWith('node_upgrade_') && typeof to === 'string') {
+    if (to === 'in_progress') return reason?.code === 'rollback_by_operator' ? 'rolling back' : 'started';
+    return attemptStatusText({ status: to, upgrade_phase: phase, status_reason: reason });
+  }
+  return KIND_TEXTS[kind] ?? words(kind);
+}
+
+/** The reason that the operator gave, or else the message of the event's reason; null if there is neither. */
+export function reasonText({ reason, data }: EventView): string | null {
+  const said = typeof data.reason === 'string' && data.reason !== '' ? data.reason : null;
+  return said ?? reason?.sentence ?? null;
+}
