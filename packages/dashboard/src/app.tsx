@@ -3,7 +3,7 @@ import { MantineProvider } from '@mantine/core';
 import { QueryClient, QueryClientProvider } from '@tanstack/react-query';
 import { BrowserRouter, Navigate, Route, Routes } from 'react-router';
 import { ApiError } from './api/api-client.ts';
-import { Controls } from './components/controls.tsx';
+import { Controls } from './components/control-button.tsx';
 import { Live } from './live/live.tsx';
 import { ASK_AGAIN_MS } from './live/queries.ts';
 import { AddHostPage } from './pages/add-host-page.tsx';

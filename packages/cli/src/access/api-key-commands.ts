@@ -3,8 +3,8 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { KEY_SCOPES, type KeyScope } from '@hoodcloud/contracts/http/scopes';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
+import { allPages } from '../api/api-client.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
 import { renderTable } from '../output/table.ts';
@@ -28,19 +28,18 @@ export function addApiKeyCommands(program: Command, act: Act): void {
 
 async function create(io: CommandIo, [name = '']: readonly string[], { scope }: { scope: KeyScope }): Promise<void> {
   const body: CreateApiKeyInput = { name, scopes: [scope] };
-  const key = await (await io.api()).post<CreatedApiKey>(PATHS.apiKeys, body);
+  const key = await io.api.post<CreatedApiKey>(PATHS.apiKeys, body);
   io.answer(key, ({ secret }) => `${secret}\n`);
   io.remark('The secret is shown only once. To use it: hoodctl login --url URL');
 }
 
 async function list(io: CommandIo): Promise<void> {
-  const items = await allPages<ApiKeyView>(await io.api(), PATHS.apiKeys);
+  const items = await allPages<ApiKeyView>(io.api, PATHS.apiKeys);
   io.answer(items, (keys) => renderApiKeys(keys, io.context.now()));
 }
 
 async function revoke(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  await api.delete(PATHS.apiKey(await resolveKeyId(api, given)));
+  await io.api.delete(PATHS.apiKey(await resolveKeyId(io.api, given)));
   io.remark(`${given} is revoked.`);
 }
 

@@ -3,7 +3,7 @@ import type { CreateScopeGrantInput, ScopeGrantView } from '@hoodcloud/contracts
 import { SCOPES, type Scope } from '@hoodcloud/contracts/http/scopes';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
 import { renderTable } from '../output/table.ts';
@@ -37,22 +37,21 @@ export function addGrantCommands(program: Command, act: Act): void {
 async function add(io: CommandIo, [subject = '']: readonly string[], flags: GrantFlags): Promise<void> {
   const { scope, reason, dryRun } = flags;
   const body: CreateScopeGrantInput = { subject, scope, reason };
-  const grant = await (await io.api()).post<ScopeGrantView>(PATHS.scopeGrants, body, { dry_run: dryRun });
+  const grant = await io.api.post<ScopeGrantView>(PATHS.scopeGrants, body, { dry_run: dryRun });
   if (dryRun) io.remark('It is allowed now; nothing was changed.');
   else io.answer(grant, () => `${subject} has ${scope}.\n`);
 }
 
 async function list(io: CommandIo): Promise<void> {
-  const items = await allPages<ScopeGrantView>(await io.api(), PATHS.scopeGrants);
+  const items = await allPages<ScopeGrantView>(io.api, PATHS.scopeGrants);
   io.answer(items, (grants) => renderGrants(grants, io.context.now()));
 }
 
 async function revoke(io: CommandIo, [subject = '']: readonly string[], { scope }: GrantFlags): Promise<void> {
-  const api = await io.api();
-  const grants = await allPages<ScopeGrantView>(api, PATHS.scopeGrants, { subject });
+  const grants = await allPages<ScopeGrantView>(io.api, PATHS.scopeGrants, { subject });
   const found = grants.find((grant) => grant.scope === scope && grant.revoked_at === null);
   if (!found) throw new CliError(`${subject} has no grant of ${scope}.`, { next: 'hoodctl grant list' });
-  await api.delete(PATHS.scopeGrant(found.id));
+  await io.api.delete(PATHS.scopeGrant(found.id));
   io.remark(`Revoked the ${scope} scope from ${subject}.`);
 }
 

@@ -1,11 +1,13 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import { credentialsPath } from '@hoodcloud/contracts/files/credentials-path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { IdentityView } from '@hoodcloud/contracts/http/identity';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import type { Command } from 'commander';
 import { ApiClient } from '../api/api-client.ts';
 import type { Act, CommandIo, GlobalOptions } from '../command/command-io.ts';
 import { UsageError } from '../core/cli-error.ts';
+import { renderPairs } from '../output/table.ts';
 import { normalUrl } from '../session/connection.ts';
 import { writeCredentials } from '../session/credentials-file.ts';
 
@@ -42,4 +44,22 @@ async function firstLine(): Promise<string> {
   let text = '';
   for await (const chunk of process.stdin) text += String(chunk);
   return text.split('\n')[0]?.trim() ?? '';
+}
+
+/** `hoodctl whoami` */
+export function addWhoamiCommand(program: Command, act: Act): void {
+  program
+    .command('whoami')
+    .description('show your identity and scopes')
+    .action(
+      act(async (io) => {
+        const identity = await io.api.get<IdentityView>(PATHS.identity);
+        io.answer(identity, ({ actor, scopes }) =>
+          renderPairs([
+            ['Actor', actor],
+            ['Scopes', scopes.join(', ')],
+          ]),
+        );
+      }),
+    );
 }

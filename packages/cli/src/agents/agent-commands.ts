@@ -31,18 +31,17 @@ export function addAgentCommands(program: Command, act: Act): void {
 }
 
 async function list(io: CommandIo): Promise<void> {
-  const { items } = await (await io.api()).get<AgentList>(PATHS.agents);
+  const { items } = await io.api.get<AgentList>(PATHS.agents);
   io.answer(items, renderAgents);
   if (items.some(({ outdated }) => outdated) && !isRunning(items)) io.remark('Next: hoodctl agent upgrade');
 }
 
 async function cancel(io: CommandIo): Promise<void> {
-  io.answer((await (await io.api()).post<AgentList>(PATHS.cancelAgentUpgrade, {})).items, renderAgents);
+  io.answer((await io.api.post<AgentList>(PATHS.cancelAgentUpgrade, {})).items, renderAgents);
 }
 
 async function upgrade(io: CommandIo, hosts: readonly string[]): Promise<ExitCode> {
-  const api = await io.api();
-  const all = await follow(io, await api.post<AgentList>(PATHS.agentUpgrade, { hosts }));
+  const all = await follow(io, await io.api.post<AgentList>(PATHS.agentUpgrade, { hosts }));
   if (isRunning(all)) {
     io.remark('The upgrade continues on the server. To stop it: hoodctl agent cancel');
     return EXIT.left;
@@ -54,7 +53,7 @@ async function upgrade(io: CommandIo, hosts: readonly string[]): Promise<ExitCod
   const token =
     hostsThatAre('manual', agents) === ''
       ? null
-      : await api.post<CreatedEnrollmentToken>(PATHS.enrollmentTokens, { max_uses: 1, requires_approval: true });
+      : await io.api.post<CreatedEnrollmentToken>(PATHS.enrollmentTokens, { max_uses: 1, requires_approval: true });
   const host_command = token && `${token.command} --upgrade-agent`;
   io.answerVerbatim({ agents, host_command }, () => `${renderAgents(agents)}\n${verdict(agents, host_command)}\n`);
   if (hostsThatAre('failed', agents) !== '') return EXIT.failed;
@@ -64,7 +63,6 @@ async function upgrade(io: CommandIo, hosts: readonly string[]): Promise<ExitCod
 /** Prints each change until the upgrade has ended or the user interrupts. */
 async function follow(io: CommandIo, { items }: AgentList): Promise<AgentView[]> {
   const { interrupted: signal } = io.context;
-  const api = await io.api();
   const printed = new Set<string>();
   let agents = items;
   while (isRunning(agents) && !signal.aborted) {
@@ -74,7 +72,7 @@ async function follow(io: CommandIo, { items }: AgentList): Promise<AgentView[]>
       printed.add(line);
     }
     await sleep(POLL_MS, undefined, { signal }).catch(() => undefined); // only the signal ends it early
-    if (!signal.aborted) agents = (await api.get<AgentList>(PATHS.agents)).items;
+    if (!signal.aborted) agents = (await io.api.get<AgentList>(PATHS.agents)).items;
   }
   return agents;
 }

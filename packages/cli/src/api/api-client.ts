@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { type ServerSentEvent, serverSentEvents } from '@hoodcloud/contracts/http/event-stream';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
@@ -138,4 +139,16 @@ function reasonOf(cause: unknown): string {
   if (code === 'ECONNREFUSED') return 'connection refused';
   if (code === 'ENOTFOUND') return 'host not found';
   return networkErrorText(inner);
+}
+
+/** Reads every page of a list. */
+export async function allPages<Item>(api: ApiClient, path: string, query: Query = {}): Promise<Item[]> {
+  const items: Item[] = [];
+  let cursor: string | null = null;
+  do {
+    const page: Page<Item> = await api.get<Page<Item>>(path, { ...query, cursor, limit: 500 });
+    items.push(...page.items);
+    cursor = page.next_cursor;
+  } while (cursor !== null);
+  return items;
 }

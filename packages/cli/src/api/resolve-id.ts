@@ -2,49 +2,27 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { EnrollmentTokenView } from '@hoodcloud/contracts/http/enrollment';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
-import type { RolloutGroupView } from '@hoodcloud/contracts/http/rollout-groups';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
-import type { SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
-import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { CliError } from '../core/cli-error.ts';
-import { allPages } from './all-pages.ts';
 import type { ApiClient } from './api-client.ts';
+import { allPages } from './api-client.ts';
 
 /** A full id, which needs no lookup. */
 export const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
-/**
- * A rollout by its id, a prefix of its id, or `latest`.
- * @throws CliError when none or several match
- */
-export async function resolveRolloutId(api: ApiClient, given: string): Promise<string> {
-  if (UUID.test(given)) return given;
-  const { items } = await api.get<Page<RolloutView>>(PATHS.rollouts, { limit: 100 });
-  const found = given === 'latest' ? items.slice(0, 1) : items.filter(({ id }) => id.startsWith(given));
-  return only(found, `rollout "${given}"`, 'hoodctl rollout list').id;
+/** Finds one of a list by its id, a prefix of its id, or `latest`. The finder throws CliError unless one matches. */
+function idResolver(noun: string, path: string): (api: ApiClient, given: string) => Promise<string> {
+  return async (api, given) => {
+    if (UUID.test(given)) return given;
+    const { items } = await api.get<Page<{ id: string }>>(path, { limit: 100 });
+    const found = given === 'latest' ? items.slice(0, 1) : items.filter(({ id }) => id.startsWith(given));
+    return only(found, `${noun} "${given}"`, `hoodctl ${noun} list`).id;
+  };
 }
 
-/**
- * A group by its id, a prefix of its id, or `latest`.
- * @throws CliError when none or several match
- */
-export async function resolveGroupId(api: ApiClient, given: string): Promise<string> {
-  if (UUID.test(given)) return given;
-  const { items } = await api.get<Page<RolloutGroupView>>(PATHS.groups, { limit: 100 });
-  const found = given === 'latest' ? items.slice(0, 1) : items.filter(({ id }) => id.startsWith(given));
-  return only(found, `group "${given}"`, 'hoodctl group list').id;
-}
-
-/**
- * A saved plan by its id, a prefix of its id, or `latest`.
- * @throws CliError when none or several match
- */
-export async function resolvePlanId(api: ApiClient, given: string): Promise<string> {
-  if (UUID.test(given)) return given;
-  const { items } = await api.get<Page<SavedPlanView>>(PATHS.savedPlans, { limit: 100 });
-  const found = given === 'latest' ? items.slice(0, 1) : items.filter(({ id }) => id.startsWith(given));
-  return only(found, `plan "${given}"`, 'hoodctl plan list').id;
-}
+export const resolveRolloutId = idResolver('rollout', PATHS.rollouts);
+export const resolveGroupId = idResolver('group', PATHS.groups);
+export const resolvePlanId = idResolver('plan', PATHS.savedPlans);
 
 /** A node by its id or name. @throws CliError when there is none */
 export async function resolveNodeId(api: ApiClient, given: string): Promise<string> {

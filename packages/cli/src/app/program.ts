@@ -1,8 +1,7 @@
 import { Command, Option } from 'commander';
 import { addApiKeyCommands } from '../access/api-key-commands.ts';
 import { addGrantCommands } from '../access/grant-commands.ts';
-import { addLoginCommand } from '../access/login-command.ts';
-import { addWhoamiCommand } from '../access/whoami-command.ts';
+import { addLoginCommand, addWhoamiCommand } from '../access/login-command.ts';
 import { addAgentCommands } from '../agents/agent-commands.ts';
 import { addApplyCommands } from '../apply/apply-commands.ts';
 import { addApprovalCommands } from '../approvals/approval-commands.ts';

@@ -1,7 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { PolicyView } from '@hoodcloud/contracts/http/policies';
 import type { Command } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { carryOutAll, showChanges } from './carry-out.ts';
@@ -45,7 +45,7 @@ export function addApplyCommands(program: Command, act: Act): void {
 
 async function changesOf(io: CommandIo, flags: ApplyFlags): Promise<DocumentChange[]> {
   const parts = await readDocuments(flags.file);
-  const api = await io.api();
+  const { api } = io;
   const policies = await allPages<PolicyView>(api, PATHS.policies);
   const present: Present = { api, policies, managedBy: flags.managedBy };
   const changes: DocumentChange[] = [];

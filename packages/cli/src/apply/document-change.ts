@@ -3,8 +3,8 @@ import type { AppliedDocument } from '@hoodcloud/contracts/http/applied-document
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
 import type { PolicyView, PutPolicyInput } from '@hoodcloud/contracts/http/policies';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
-import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
+import { allPages } from '../api/api-client.ts';
 import { manifestFork } from '../manifests/manifest-fork.ts';
 import { type FieldDifference, fieldDifferences } from './field-differences.ts';
 

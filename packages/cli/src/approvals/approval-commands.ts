@@ -12,7 +12,7 @@ export function addApprovalCommands(program: Command, act: Act): void {
 }
 
 async function list(io: CommandIo): Promise<void> {
-  const { items } = await (await io.api()).get<{ items: ApprovalView[] }>(PATHS.approvals);
+  const { items } = await io.api.get<{ items: ApprovalView[] }>(PATHS.approvals);
   io.answer(items, (waiting) => renderApprovals(waiting, io.context.now()));
   if (items.length === 0) io.remark('Nothing needs operator action.');
 }

@@ -18,13 +18,13 @@ export function addChainCommands(program: Command, act: Act): void {
 }
 
 async function list(io: CommandIo): Promise<void> {
-  const { items } = await (await io.api()).get<{ items: ChainView[] }>(PATHS.chains);
+  const { items } = await io.api.get<{ items: ChainView[] }>(PATHS.chains);
   io.answer(items, (chains) => renderChains(chains, io.context.now()));
   if (items.length === 0) io.remark('No chains found. Add CHAIN/profile.yaml to the config directory.');
 }
 
 async function show(io: CommandIo, [id = '']: readonly string[]): Promise<void> {
-  const chain = await (await io.api()).get<ChainView>(PATHS.chain(id));
+  const chain = await io.api.get<ChainView>(PATHS.chain(id));
   io.answer(chain, (answer) => renderChain(answer, io.context.now()));
 }
 

@@ -47,7 +47,7 @@ async function addClient(
   [id = '', binary = '']: readonly string[],
   { preset, reason }: PutComponentRequest,
 ): Promise<void> {
-  const answer = await (await io.api()).put<ChainComponentView>(PATHS.chainComponent(id, binary), { preset, reason });
+  const answer = await io.api.put<ChainComponentView>(PATHS.chainComponent(id, binary), { preset, reason });
   const how = answer.preset === null ? 'without a preset' : `with the preset ${answer.preset}`;
   io.answer(answer, ({ changed }) => `The profile of ${id} ${changed ? 'now' : 'already'} lists ${binary}, ${how}.\n`);
 }
@@ -57,7 +57,7 @@ async function exportFiles(
   [id = '', directory = '']: readonly string[],
   flags: { readonly stored?: boolean; readonly force?: boolean },
 ): Promise<void> {
-  const { items } = await (await io.api()).get<ChainFileList>(PATHS.chainFiles(id));
+  const { items } = await io.api.get<ChainFileList>(PATHS.chainFiles(id));
   const files = items
     // The second test keeps every path inside the directory.
     .filter(({ origin, path }) => (!flags.stored || origin === 'stored') && chainPathOf(path)?.chain === id)
@@ -94,7 +94,7 @@ async function remove(
     ...(dryRun && { dry_run: 'true' }),
   });
   const resource = file === undefined ? PATHS.chain(id) : PATHS.chainFiles(id);
-  const answer = await (await io.api()).delete<RemovedFiles>(`${resource}?${query}`);
+  const answer = await io.api.delete<RemovedFiles>(`${resource}?${query}`);
   const verb = dryRun ? 'Would remove' : 'Removed';
   io.answerVerbatim(answer, ({ removed }) => removed.map((path) => `${verb} ${path}\n`).join(''));
 }

@@ -19,6 +19,7 @@ export interface GlobalOptions {
 export class CommandIo {
   readonly context: CliContext;
   readonly #options: GlobalOptions;
+  #api: ApiClient | undefined;
 
   constructor(context: CliContext, options: GlobalOptions) {
     this.context = context;
@@ -35,8 +36,9 @@ export class CommandIo {
   }
 
   /** @throws UsageError if no URL or API key is configured */
-  async api(): Promise<ApiClient> {
-    return new ApiClient(await resolveConnection(this.#options, this.context.env), this.context);
+  get api(): ApiClient {
+    this.#api ??= new ApiClient(resolveConnection(this.#options, this.context.env), this.context);
+    return this.#api;
   }
 
   /**

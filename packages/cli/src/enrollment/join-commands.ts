@@ -5,12 +5,10 @@ import type {
   EnrollmentTokenView,
 } from '@hoodcloud/contracts/http/enrollment';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolveEnrollmentTokenId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
-import { wholeNumber } from '../command/number-options.ts';
-import { pairs } from '../command/pairs-option.ts';
+import { duration, pairs, wholeNumber } from '../command/option-values.ts';
 import { renderTable } from '../output/table.ts';
 
 const AFTER = `
@@ -68,7 +66,7 @@ async function joinCommand(io: CommandIo, _: readonly string[], flags: JoinFlags
     ...(flags.label && { labels: flags.label }),
     ...(flags.address !== undefined && { address: flags.address }),
   };
-  const created = await (await io.api()).post<CreatedEnrollmentToken>(PATHS.enrollmentTokens, request);
+  const created = await io.api.post<CreatedEnrollmentToken>(PATHS.enrollmentTokens, request);
   const observe = flags.observe === true;
   const answer = { ...created, command: observe ? `${created.command} --observe` : created.command };
   io.answerVerbatim(answer, (shown) => (flags.ansible ? ansibleVariables(shown, observe) : `${shown.command}\n`));
@@ -88,15 +86,14 @@ function ansibleVariables({ address, fingerprint, token }: CreatedEnrollmentToke
 }
 
 async function list(io: CommandIo): Promise<void> {
-  const tokens = await allPages<EnrollmentTokenView>(await io.api(), PATHS.enrollmentTokens);
+  const tokens = await allPages<EnrollmentTokenView>(io.api, PATHS.enrollmentTokens);
   io.answer(tokens, renderTokens);
   if (tokens.length === 0) io.remark('No tokens. Create one with: hoodctl join-command');
 }
 
 async function revoke(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const id = await resolveEnrollmentTokenId(api, given);
-  io.answer(await api.delete<EnrollmentTokenView>(PATHS.enrollmentToken(id)), (token) => renderTokens([token]));
+  const id = await resolveEnrollmentTokenId(io.api, given);
+  io.answer(await io.api.delete<EnrollmentTokenView>(PATHS.enrollmentToken(id)), (token) => renderTokens([token]));
 }
 
 function renderTokens(tokens: readonly EnrollmentTokenView[]): string {

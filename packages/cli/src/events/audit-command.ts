@@ -4,7 +4,7 @@ import { happeningText, reasonText } from '@hoodcloud/contracts/http/event-text'
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { type Command, Option } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
+import { duration } from '../command/option-values.ts';
 import { renderTable } from '../output/table.ts';
 
 const AFTER = `
@@ -39,7 +39,7 @@ export function addAuditCommand(program: Command, act: Act): void {
 
 async function audit(io: CommandIo, _: readonly string[], flags: AuditFlags): Promise<void> {
   const { by, actor, kind, chain, limit, since } = flags;
-  const { items } = await (await io.api()).get<Page<EventView>>(PATHS.audit, {
+  const { items } = await io.api.get<Page<EventView>>(PATHS.audit, {
     by,
     actor,
     kind,

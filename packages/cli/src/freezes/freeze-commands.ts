@@ -5,11 +5,11 @@ import type { PolicyView } from '@hoodcloud/contracts/http/policies';
 import type { Freeze } from '@hoodcloud/contracts/policies/freeze';
 import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import type { Command } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { carryOutAll } from '../apply/carry-out.ts';
 import { changeOf, type DocumentChange, deletionOf } from '../apply/document-change.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { wholeNumber } from '../command/number-options.ts';
+import { wholeNumber } from '../command/option-values.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { readSource } from '../imports/read-source.ts';
 import { type Occurrence, readCalendar } from './read-calendar.ts';
@@ -79,7 +79,7 @@ async function changesOf(
   scope: Freeze['scope'],
   allowEmpty: boolean,
 ): Promise<DocumentChange[]> {
-  const api = await io.api();
+  const { api } = io;
   const policies = await allPages<PolicyView>(api, PATHS.policies, { kind: 'freeze' });
   const own = policies.filter((policy) => policy.managed_by === managedBy);
   if (found.length === 0 && own.length > 0 && !allowEmpty) {

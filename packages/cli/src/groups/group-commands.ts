@@ -7,11 +7,12 @@ import type {
 } from '@hoodcloud/contracts/http/rollout-groups';
 import { ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
 import { helpText } from '../command/help.ts';
+import { duration } from '../command/option-values.ts';
+import { commandWithId } from '../command/subcommands.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { confirmDowngrades, YES_TO_DOWNGRADE } from '../rollouts/start-rollout.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
@@ -82,15 +83,8 @@ export function addGroupCommands(program: Command, act: Act): void {
     .option('--chain <id>', 'only this chain')
     .addOption(new Option('--status <status>', 'only this status').choices(ROLLOUT_GROUP_STATUSES))
     .action(act<{ chain?: string; status?: string }>(list));
-  group
-    .command('show')
-    .argument('<id>', 'the group, or "latest"')
-    .description('show a group and its available actions')
-    .action(act(show));
-  group
-    .command('status')
-    .argument('<id>', 'the group, or "latest"')
-    .description('show the progress of each component')
+  commandWithId(group, 'show', 'show a group and its available actions').action(act(show));
+  commandWithId(group, 'status', 'show the progress of each component')
     .option('--watch', 'watch the progress')
     .option('--timeout <duration>', 'with --watch: give up after this time, e.g. 30m', duration)
     .addHelpText(
@@ -98,35 +92,32 @@ export function addGroupCommands(program: Command, act: Act): void {
       '\nExits 0 completed or rolled back on request, 1 partial, failed, canceled or rolled back after a failure,\n3 when operator action is needed.',
     )
     .action(act<{ watch?: boolean; timeout?: number }>(status));
-  group
-    .command('events')
-    .argument('<id>', 'the group, or "latest"')
-    .description('show the events of the group and its components, oldest first')
+  commandWithId(group, 'events', 'show the events of the group and its components, oldest first')
     .option('--follow', 'keep printing new events')
     .action(act<EventsFlags>(events));
   addGroupControlCommands(group, act);
 }
 
 async function plan(io: CommandIo, _: readonly string[], flags: GroupFlags): Promise<ExitCode> {
-  const api = await io.api();
-  const answer = await api.post<RolloutGroupPlanView>(PATHS.groups, await groupRequest(api, flags), { dry_run: true });
+  const answer = await io.api.post<RolloutGroupPlanView>(PATHS.groups, await groupRequest(io.api, flags), {
+    dry_run: true,
+  });
   io.answer(answer, renderGroupPlan);
   return groupPlanExitCode(answer);
 }
 
 async function create(io: CommandIo, _: readonly string[], flags: CreateFlags): Promise<ExitCode | undefined> {
-  const api = await io.api();
-  const request = await groupRequest(api, flags);
+  const request = await groupRequest(io.api, flags);
   await confirmDowngrades(
     io,
     flags,
     async () => {
-      const { components } = await api.post<RolloutGroupPlanView>(PATHS.groups, request, { dry_run: true });
+      const { components } = await io.api.post<RolloutGroupPlanView>(PATHS.groups, request, { dry_run: true });
       return components.flatMap((component) => component.plan.downgrades ?? []);
     },
     'hoodctl group plan --help',
   );
-  const created = await api.post<RolloutGroupDetail>(PATHS.groups, request);
+  const created = await io.api.post<RolloutGroupDetail>(PATHS.groups, request);
   if (flags.start) return startGroup(io, created.id, flags.watch === true);
   io.answer(created, (group) => renderGroup(group, io.context.now()));
   io.remark(`Created but not started. Next: hoodctl group ${created.stage ? 'stage' : 'start'} ${created.id} --watch`);
@@ -135,19 +126,18 @@ async function create(io: CommandIo, _: readonly string[], flags: CreateFlags): 
 
 async function list(io: CommandIo, _: readonly string[], flags: { chain?: string; status?: string }): Promise<void> {
   const query = { chain_profile_id: flags.chain, status: flags.status };
-  const items = await allPages<RolloutGroupView>(await io.api(), PATHS.groups, query);
+  const items = await allPages<RolloutGroupView>(io.api, PATHS.groups, query);
   io.answer(items, (answer) => renderGroups(answer, io.context.now()));
   if (items.length === 0) io.remark('No groups found. Next: hoodctl group plan --help');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const group = await api.get<RolloutGroupDetail>(PATHS.group(await resolveGroupId(api, given)));
+  const group = await io.api.get<RolloutGroupDetail>(PATHS.group(await resolveGroupId(io.api, given)));
   io.answer(group, (answer) => renderGroup(answer, io.context.now()));
 }
 
 async function events(io: CommandIo, [given = '']: readonly string[], flags: EventsFlags): Promise<void> {
-  await printEvents(io, PATHS.groupEvents(await resolveGroupId(await io.api(), given)), flags);
+  await printEvents(io, PATHS.groupEvents(await resolveGroupId(io.api, given)), flags);
 }
 
 async function status(
@@ -155,10 +145,9 @@ async function status(
   [given = '']: readonly string[],
   flags: { watch?: boolean; timeout?: number },
 ): Promise<ExitCode> {
-  const api = await io.api();
-  const id = await resolveGroupId(api, given);
+  const id = await resolveGroupId(io.api, given);
   if (flags.watch) return watchGroup(io, id, flags.timeout);
-  const group = await api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
+  const group = await io.api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
   io.answer(group, renderGroupStatus);
   return groupExitCode(group) ?? EXIT.done;
 }

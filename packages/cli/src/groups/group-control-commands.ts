@@ -3,16 +3,14 @@ import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-group
 import type { Command } from 'commander';
 import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { wholeNumber } from '../command/number-options.ts';
+import { wholeNumber } from '../command/option-values.ts';
+import { type ActionFlags, actionCommand } from '../command/subcommands.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { addRollbackOptions, type RollbackFlags, reviewRollback } from '../rollouts/review-rollback.ts';
 import { renderGroup } from './group-text.ts';
 import { watchGroup } from './watch-group.ts';
 
-interface ControlFlags extends RollbackFlags {
-  readonly reason?: string;
-  readonly dryRun?: boolean;
-  readonly watch?: boolean;
+interface ControlFlags extends ActionFlags, RollbackFlags {
   readonly component?: number;
 }
 
@@ -30,20 +28,14 @@ const CONTROLS = {
 /** Adds one command per action. */
 export function addGroupControlCommands(group: Command, act: Act): void {
   for (const [name, what] of Object.entries(CONTROLS)) {
-    const command = group
-      .command(name)
-      .argument('<id>', 'the group, or "latest"')
-      .description(what)
-      .option('--reason <text>', 'reason, recorded in the audit log')
-      .option('--dry-run', 'check whether the action is allowed, without performing it')
-      .option('--watch', 'watch the progress');
+    const command = actionCommand(group, name, what);
     if (name === 'rollback') addRollbackOptions(command);
     if (name === 'skip') {
       command.option('--component <n>', 'zero-based index of the component (default: the current one)', wholeNumber);
     }
     command.action(
       act<ControlFlags>(async (io, [given = ''], flags) =>
-        orderOf(io, name, await resolveGroupId(await io.api(), given), flags),
+        orderOf(io, name, await resolveGroupId(io.api, given), flags),
       ),
     );
   }
@@ -58,8 +50,7 @@ async function orderOf(io: CommandIo, control: string, id: string, flags: Contro
   const { reason, dryRun, watch, component } = flags;
   const terms = control === 'rollback' ? await reviewRollback(io, PATHS.groupRollbackPlan(id), flags) : {};
   const body = { ...terms, ...(reason && { reason }), ...(component !== undefined && { component_index: component }) };
-  const api = await io.api();
-  const group = await api.post<RolloutGroupDetail>(PATHS.groupControl(id, control), body, { dry_run: dryRun });
+  const group = await io.api.post<RolloutGroupDetail>(PATHS.groupControl(id, control), body, { dry_run: dryRun });
   if (dryRun) {
     io.remark(`${control} is allowed now; nothing was changed.`);
     return undefined;

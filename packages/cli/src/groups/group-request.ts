@@ -1,13 +1,17 @@
-import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
-import { FileFormatError, parseYamlInput } from '@hoodcloud/contracts/files/yaml-file';
-import { type CreateRolloutGroupInput, createRolloutGroupSchema } from '@hoodcloud/contracts/http/rollout-groups';
+import type { CreateRolloutGroupInput } from '@hoodcloud/contracts/http/rollout-groups';
 import { FAILURE_POLICIES, type FailurePolicy } from '@hoodcloud/domain/state/rollout-group-status';
 import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { type Command, Option } from 'commander';
 import type { ApiClient } from '../api/api-client.ts';
-import { duration } from '../command/duration-option.ts';
+import { duration } from '../command/option-values.ts';
 import { UsageError } from '../core/cli-error.ts';
-import { fieldsOfFlags, pointInTime, type RequestFlags, withSharedOptions } from '../rollouts/rollout-request.ts';
+import {
+  fieldsOfFlags,
+  pointInTime,
+  type RequestFlags,
+  readRequestFile,
+  withSharedOptions,
+} from '../rollouts/rollout-request.ts';
 
 /** What `group plan` and `group create` take; flags override the file. */
 export interface GroupFlags extends Omit<RequestFlags, 'upgrade' | 'sourceVersion'> {
@@ -42,7 +46,7 @@ export function withGroupOptions(command: Command): Command {
  * @throws UsageError when the file is wrong, naming file, line and column, or when something needed is missing
  */
 export async function groupRequest(api: ApiClient, flags: GroupFlags): Promise<CreateRolloutGroupInput> {
-  const fromFile = flags.file === undefined ? {} : await readGroupFile(flags.file);
+  const fromFile = await readRequestFile(flags.file, 'group');
   const request = { ...fromFile, ...(await fieldsOfFlags(api, flags)), ...fromFlags(flags) };
   const missing = [
     ['chain_profile_id', '--chain'],
@@ -76,16 +80,4 @@ function component(text: string): { binary_name: string; version: string; upgrad
   throw new UsageError(`"${text}" is not a component: use BINARY=VERSION@UPGRADE, e.g. geth=v1.14.0@v1.14.0-fork.`, {
     next: 'hoodctl group create --help',
   });
-}
-
-async function readGroupFile(file: string): Promise<Partial<CreateRolloutGroupInput>> {
-  const content = await readYamlBytes(file).catch((error: NodeJS.ErrnoException) => {
-    throw new UsageError(`${file} can't be read: ${error.message}`);
-  });
-  try {
-    return parseYamlInput(file, content, createRolloutGroupSchema.partial()) as Partial<CreateRolloutGroupInput>;
-  } catch (error) {
-    if (!(error instanceof FileFormatError)) throw error;
-    throw new UsageError(`${file} is not a valid group.`, { details: error.problems });
-  }
 }

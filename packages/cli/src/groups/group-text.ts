@@ -1,4 +1,10 @@
-import { HOST_BY_HOST_TEXT, orderFact, readinessText, startRulesText } from '@hoodcloud/contracts/http/group-text';
+import {
+  desiredVersionsText,
+  HOST_BY_HOST_TEXT,
+  orderFact,
+  readinessText,
+  startRulesText,
+} from '@hoodcloud/contracts/http/group-text';
 import type {
   ComponentProgress,
   RolloutGroupDetail,
@@ -32,7 +38,7 @@ export function renderGroup(group: RolloutGroupDetail, now: Date): string {
     ['Created', `${renderAge(group.created_at, now)} by ${group.created_by}`],
     ['Actions', group.legal_controls.length > 0 ? group.legal_controls.join(', ') : undefined],
   ]);
-  return [pairs, ...reasonLines(group)].join('');
+  return [pairs, reasonLines(group)].join('');
 }
 
 /** The status of a component for display. */
@@ -73,7 +79,7 @@ export function renderGroupStatus(group: RolloutGroupStatusView): string {
     ['Status', `${group.status}${group.direction === 'rollback' ? ' (rollback)' : ''} (${group.failure_policy})`],
     ['Reason', group.status_reason?.sentence],
   ]);
-  return [head, ...reasonLines(group), renderComponents(group.components)].join('');
+  return [head, reasonLines(group), renderComponents(group.components)].join('');
 }
 
 /** A list of groups. */
@@ -81,9 +87,7 @@ export function renderGroups(groups: readonly RolloutGroupView[], now: Date): st
   const rows = groups.map((group) => [
     group.id,
     group.chain_profile_id,
-    Object.entries(group.desired_versions)
-      .map(([binary, version]) => `${binary} ${version}`)
-      .join(', '),
+    desiredVersionsText(group),
     group.failure_policy,
     group.status,
     renderAge(group.created_at, now),

@@ -109,14 +109,13 @@ export async function watchGroup(
   timeoutMs?: number,
   wantsUpgrade = false,
 ): Promise<ExitCode> {
-  const api = await io.api();
   const leaving = new AbortController();
   const left = AbortSignal.any([leaving.signal, io.context.interrupted]);
   const view = await openView(io, () => leaving.abort());
   const deadline = timeoutMs === undefined ? Number.POSITIVE_INFINITY : Date.now() + timeoutMs;
   try {
     for (;;) {
-      const group = await api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
+      const group = await io.api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
       view.look(group);
       const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group, wantsUpgrade);
       if (code !== null) return end(io, view, group, code);

@@ -2,7 +2,7 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { INCIDENT_STATUSES, type IncidentView } from '@hoodcloud/contracts/http/incidents';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { UUID } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
@@ -40,7 +40,7 @@ export function addIncidentCommands(program: Command, act: Act): void {
 }
 
 async function list(io: CommandIo, _: readonly string[], { status }: { status?: string }): Promise<void> {
-  const items = await allPages<IncidentView>(await io.api(), PATHS.incidents, { status });
+  const items = await allPages<IncidentView>(io.api, PATHS.incidents, { status });
   io.answer(items, (incidents) => renderIncidents(incidents, io.context.now()));
   if (items.length === 0) io.remark('No incidents found.');
 }
@@ -52,15 +52,13 @@ async function show(io: CommandIo, [given = '']: readonly string[]): Promise<voi
 
 async function order(io: CommandIo, [given = '']: readonly string[], control: string, { reason }: Why): Promise<void> {
   const { id } = await find(io, given);
-  const incident = await (await io.api()).post<IncidentView>(PATHS.incidentControl(id, control), { reason });
+  const incident = await io.api.post<IncidentView>(PATHS.incidentControl(id, control), { reason });
   io.answer(incident, (answer) => renderIncident(answer, io.context.now()));
 }
 
 async function find(io: CommandIo, given: string): Promise<IncidentView> {
-  if (UUID.test(given)) return (await io.api()).get<IncidentView>(PATHS.incident(given));
-  const found = (await allPages<IncidentView>(await io.api(), PATHS.incidents)).filter(({ id }) =>
-    id.startsWith(given),
-  );
+  if (UUID.test(given)) return io.api.get<IncidentView>(PATHS.incident(given));
+  const found = (await allPages<IncidentView>(io.api, PATHS.incidents)).filter(({ id }) => id.startsWith(given));
   const [incident, second] = found;
   if (incident && !second) return incident;
   const what = incident ? `More than one incident begins with "${given}".` : `There is no incident "${given}".`;

@@ -3,16 +3,22 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { readTextFile, readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { fileJsonSchema, SCHEMA_NAMES, type SchemaName } from '@hoodcloud/contracts/files/json-schemas';
-import { upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
+import { type UpgradeManifest, upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { ManifestView } from '@hoodcloud/contracts/http/chains';
+import type { PutManifestInput } from '@hoodcloud/contracts/http/stored-manifests';
 import { type MinisignKey, minisignKey, whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
+import { forkText } from '@hoodcloud/domain/fork/fork';
+import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
+import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
+import { imagePinned } from '@hoodcloud/domain/rollout/validation/artifact-rules';
+import { certainRefusals } from '@hoodcloud/domain/rollout/validation/host-refusals';
 import { Argument, type Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
-import { creationProblems } from './creation-problems.ts';
-import { listManifests } from './list-manifests.ts';
-import { pushManifest } from './push-manifest.ts';
+import { renderTable } from '../output/table.ts';
 
 const AFTER = `
 Needs no control plane: run it in the repository of your chain configs, before a manifest is published.
@@ -127,4 +133,71 @@ async function problemsOf(file: string): Promise<readonly string[]> {
 
 function renderResult({ file, problems }: { file: string; problems: readonly string[] }): string {
   return problems.length === 0 ? `✓ ${file}\n` : problems.map((problem) => `✗ ${problem}\n`).join('');
+}
+
+/** What creating a rollout would refuse in a manifest that fits its schema, as far as it shows without the chain. */
+function creationProblems(manifest: UpgradeManifest): string[] {
+  const artifacts = manifest.artifacts
+    ? Object.entries(manifest.artifacts).map(([platform, one]) => ({ ...one, field: `artifacts.${platform}` }))
+    : [{ field: null, url: manifest.target_url ?? '', checksum: manifest.target_checksum ?? '' }];
+  const isImage = artifacts.every(({ url }) => artifactKindOf(url) === 'image');
+  const release = { artifacts, artifactKind: isImage ? 'image' : 'file' } as const;
+  const configPaths = manifest.config_changes.map(({ path }) => path);
+  const problems = [...imagePinned(release), ...certainRefusals(release, configPaths)].map(
+    ({ field, message }) => `"${field.replace('target_binary_', 'target_')}": ${message}`,
+  );
+  const lacksPlan = manifest.state_compatibility.migration_type === 'breaking' && !manifest.recovery_plan?.trim();
+  return lacksPlan ? [...problems, '"recovery_plan": is missing, and a breaking migration needs one'] : problems;
+}
+
+/** `hoodctl manifest list CHAIN`: the manifests that the control plane has, including invalid ones. */
+async function listManifests(io: CommandIo, [chain = '']: readonly string[]): Promise<void> {
+  const { items } = await io.api.get<{ items: ManifestView[] }>(PATHS.chainManifests(chain));
+  io.answer(items, renderManifests);
+  if (items.length === 0) io.remark(`No manifests found. Add upgrades/${chain}/UPGRADE.yaml to the config directory.`);
+}
+
+function renderManifests(manifests: readonly ManifestView[]): string {
+  const rows = manifests.map(({ upgrade_id, upgrade, signature, content_hash, problems }) => [
+    upgrade_id,
+    upgrade && nodeTypesText(upgrade),
+    upgrade && `${upgrade.binary_name} ${upgrade.target_version}${upgrade.fork ? ` (${forkText(upgrade.fork)})` : ''}`,
+    upgrade?.migration_type,
+    signature.replace('_', ' '),
+    problems.length === 0 ? 'yes' : 'no',
+    content_hash,
+  ]);
+  const table = renderTable(['upgrade', 'type', 'target', 'migration', 'signature', 'usable', 'content hash'], rows);
+  return table + manifests.flatMap(({ problems }) => problems.map((problem) => `✗ ${problem}\n`)).join('');
+}
+
+/** `hoodctl manifest push FILE`: stores a manifest in the control plane, with `FILE.minisig` if there is one. */
+async function pushManifest(
+  io: CommandIo,
+  [file = '']: readonly string[],
+  { replace = false, reason }: { readonly replace?: boolean; readonly reason?: string },
+): Promise<void> {
+  const bytes = await readYamlBytes(file).catch((error: Error) => {
+    throw new UsageError(`${file} can't be read: ${error.message}`);
+  });
+  // The signature covers the bytes, so they must survive the trip as JSON text.
+  const content = bytes.toString('utf8');
+  if (!Buffer.from(content).equals(bytes)) throw new UsageError(`${file} must be saved as UTF-8.`);
+  const { chain_profile_id, upgrade_id } = namesOf(file, bytes);
+  const signature = await readTextFile(`${file}.minisig`).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw new UsageError(`${file}.minisig can't be read: ${error.message}`);
+  });
+  const body: PutManifestInput = { content, replace, ...(signature && { signature }), ...(reason && { reason }) };
+  const stored = await io.api.put<ManifestView>(PATHS.chainManifest(chain_profile_id, upgrade_id), body);
+  io.answer(stored, (manifest) => `Stored ${manifest.file}\n`);
+  io.remark(`Next: hoodctl upgrade ${chain_profile_id} ${stored.upgrade?.target_version}`);
+}
+
+function namesOf(file: string, bytes: Buffer): { chain_profile_id: string; upgrade_id: string } {
+  try {
+    return parseYamlFile(file, bytes, upgradeManifestSchema);
+  } catch (error) {
+    if (!(error instanceof FileFormatError)) throw error;
+    throw new UsageError(`${file} is not a valid manifest.`, { details: error.problems });
+  }
 }

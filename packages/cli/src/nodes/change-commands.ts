@@ -55,21 +55,19 @@ function labelChange(word: string): [name: string, value: string | null] {
 }
 
 async function update(io: CommandIo, given: string, request: UpdateNodeRequest): Promise<void> {
-  const api = await io.api();
-  const node = await api.post<NodeView>(PATHS.nodeControl(await resolveNodeId(api, given), 'update'), request);
+  const node = await io.api.post<NodeView>(PATHS.nodeControl(await resolveNodeId(io.api, given), 'update'), request);
   io.answer(node, (answer) => renderNode(answer, io.context.now()));
 }
 
 async function move(io: CommandIo, [given = '']: readonly string[], flags: MoveFlags): Promise<void> {
-  const api = await io.api();
   const request: CreateEnrollmentTokenInput = {
-    move: { node_id: await resolveNodeId(api, given), old_host_is_off: flags.oldHostIsOff === true },
+    move: { node_id: await resolveNodeId(io.api, given), old_host_is_off: flags.oldHostIsOff === true },
     // Copying the chain's data takes hours.
     expires_in_seconds: 86_400,
     address: flags.address,
     reason: flags.reason,
   };
-  const created = await api.post<CreatedEnrollmentToken>(PATHS.enrollmentTokens, request);
+  const created = await io.api.post<CreatedEnrollmentToken>(PATHS.enrollmentTokens, request);
   io.answerVerbatim(created, ({ command }) => `${command}\n`);
   io.remark(
     io.localTimes(

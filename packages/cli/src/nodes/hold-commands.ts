@@ -4,7 +4,8 @@ import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { Command } from 'commander';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
+import { duration } from '../command/option-values.ts';
+import { commandWithNode } from '../command/subcommands.ts';
 import { renderNode } from './node-text.ts';
 
 interface HoldFlags {
@@ -21,26 +22,17 @@ interface PinFlags {
 
 /** `hoodctl node hold|pin|release` */
 export function addHoldCommands(node: Command, act: Act): void {
-  node
-    .command('hold')
-    .argument('<node>', 'name or id')
-    .description('temporarily block upgrades of a node; rollouts wait for it')
+  commandWithNode(node, 'hold', 'temporarily block upgrades of a node; rollouts wait for it')
     .requiredOption('--reason <text>', 'reason, shown on the rollouts that wait for the node')
     .requiredOption('--for <duration>', 'when the hold expires, e.g. 48h', duration)
     .action(act<HoldFlags>(hold));
-  node
-    .command('pin')
-    .argument('<node>', 'name or id')
-    .description('pin a component to a version; rollouts to other versions skip the node')
+  commandWithNode(node, 'pin', 'pin a component to a version; rollouts to other versions skip the node')
     .requiredOption('--reason <text>', 'reason, shown wherever the pin applies')
     .option('--for <duration>', 'when the pin expires (default: never)', duration)
     .option('--binary <name>', 'the component, where the node has more than one')
     .option('--version <version>', 'the version to pin (default: the running version)')
     .action(act<PinFlags>(pin));
-  node
-    .command('release')
-    .argument('<node>', 'name or id')
-    .description('remove all holds and pins from a node')
+  commandWithNode(node, 'release', 'remove all holds and pins from a node')
     .option('--reason <text>', 'reason, recorded in the audit log')
     .action(act<{ reason?: string }>(release));
 }
@@ -70,7 +62,6 @@ async function order(
   control: 'hold' | 'pin' | 'release',
   body: HoldNodeRequest | PinNodeRequest | { reason?: string },
 ): Promise<void> {
-  const api = await io.api();
-  const node = await api.post<NodeView>(PATHS.nodeControl(await resolveNodeId(api, given), control), body);
+  const node = await io.api.post<NodeView>(PATHS.nodeControl(await resolveNodeId(io.api, given), control), body);
   io.answer(node, (answer) => renderNode(answer, io.context.now()));
 }

@@ -9,8 +9,8 @@ import type { Command } from 'commander';
 import { ApiError, nullIfMissing } from '../api/problem.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
-import { wholeNumber } from '../command/number-options.ts';
+import { duration, wholeNumber } from '../command/option-values.ts';
+import { commandWithNode } from '../command/subcommands.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { renderTable } from '../output/table.ts';
 
@@ -26,25 +26,18 @@ interface LogFlags {
 
 /** `hoodctl node logs` and `hoodctl node metrics` */
 export function addMonitoringCommands(node: Command, act: Act): void {
-  node
-    .command('logs')
-    .argument('<node>', 'name or id')
-    .description("show the last lines of a node's log, read by its agent; needs the operate scope")
+  commandWithNode(node, 'logs', "show the last lines of a node's log, read by its agent; needs the operate scope")
     .option('--component <name>', 'only this component')
     .option('-n, --lines <count>', `how many lines, 50 by default and at most ${MAX_LOG_LINES}`, wholeNumber)
     .action(act<LogFlags>(logs));
-  node
-    .command('metrics')
-    .argument('<node>', 'name or id')
-    .description("chart a node's height, lag, peers and memory")
+  commandWithNode(node, 'metrics', "chart a node's height, lag, peers and memory")
     .option('--since <duration>', 'how far to look back, 1h by default', duration)
     .action(act<{ since?: number }>(metrics));
 }
 
 async function logs(io: CommandIo, [given = '']: readonly string[], flags: LogFlags): Promise<ExitCode> {
-  const api = await io.api();
   const query = { binary_name: flags.component, lines: flags.lines };
-  const answer = await api.get<NodeLogs>(PATHS.nodeLogs(await resolveNodeId(api, given)), query);
+  const answer = await io.api.get<NodeLogs>(PATHS.nodeLogs(await resolveNodeId(io.api, given)), query);
   const { items } = answer;
   io.answerVerbatim(answer, () =>
     items.map(({ binary_name, lines }) => linesText(items.length > 1 ? `${binary_name} │ ` : '', lines)).join(''),
@@ -55,22 +48,20 @@ async function logs(io: CommandIo, [given = '']: readonly string[], flags: LogFl
 }
 
 async function metrics(io: CommandIo, [given = '']: readonly string[], { since }: { since?: number }): Promise<void> {
-  const api = await io.api();
   const minutes = since === undefined ? DEFAULT_MINUTES : Math.ceil(since / 60_000);
-  const answer = await api.get<NodeMetrics>(PATHS.nodeMetrics(await resolveNodeId(api, given)), { minutes });
+  const answer = await io.api.get<NodeMetrics>(PATHS.nodeMetrics(await resolveNodeId(io.api, given)), { minutes });
   io.answer(answer, () => renderCharts(answer, minutes) || 'No readings are stored for this time.\n');
 }
 
 /** The end of `hoodctl node show`. The log comes last, because it waits for the host. */
 export async function printChartsAndLogs(io: CommandIo, { id, components }: NodeView): Promise<void> {
   if (components.length === 0) return;
-  const api = await io.api();
-  const history = await api.get<NodeMetrics>(PATHS.nodeMetrics(id)).catch(nullIfMissing);
+  const history = await io.api.get<NodeMetrics>(PATHS.nodeMetrics(id)).catch(nullIfMissing);
   if (!history?.times) return;
   const charts = renderCharts(history, DEFAULT_MINUTES);
   if (charts !== '') io.print(`\n${charts}`);
   try {
-    for (const log of (await api.get<NodeLogs>(PATHS.nodeLogs(id), { lines: LINES_IN_SHOW })).items) {
+    for (const log of (await io.api.get<NodeLogs>(PATHS.nodeLogs(id), { lines: LINES_IN_SHOW })).items) {
       const head = log.lines.length > 0 ? oneLine(`Last log lines of ${log.binary_name}:`) : noLinesText(log);
       io.context.out.write(`\n${head}\n${linesText('│ ', log.lines)}`);
     }

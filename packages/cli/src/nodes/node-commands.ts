@@ -1,17 +1,18 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { CreateNodeInput, JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { Command } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
 import { helpText } from '../command/help.ts';
-import { pairs } from '../command/pairs-option.ts';
+import { duration, pairs } from '../command/option-values.ts';
+import { commandWithNode } from '../command/subcommands.ts';
+import { reasonLines } from '../output/reason-lines.ts';
 import { addChangeCommands } from './change-commands.ts';
 import { addHoldCommands } from './hold-commands.ts';
 import { addMonitoringCommands, printChartsAndLogs } from './monitoring-commands.ts';
 import { nodeHistory, nodeSummary } from './node-history.ts';
-import { renderJoinToken, renderNode, renderNodes, renderReasons } from './node-text.ts';
+import { renderJoinToken, renderNode, renderNodes } from './node-text.ts';
 
 const AFTER = `
 Add a host and its nodes:
@@ -57,17 +58,9 @@ export function addNodeCommands(program: Command, act: Act): void {
     .option('--zone <zone>', 'only nodes with this zone label')
     .option('--offline', 'only offline nodes')
     .action(act<ListFlags>(list));
-  node.command('show').argument('<node>', 'name or id').description('show one node in full').action(act(show));
-  node
-    .command('why')
-    .argument('<node>', 'name or id')
-    .description('explain why a node is waiting and what to do about it')
-    .action(act(why));
-  node
-    .command('history')
-    .argument('<node>', 'name or id')
-    .description("list a node's upgrades, newest first")
-    .action(act(nodeHistory));
+  commandWithNode(node, 'show', 'show one node in full').action(act(show));
+  commandWithNode(node, 'why', 'explain why a node is waiting and what to do about it').action(act(why));
+  commandWithNode(node, 'history', "list a node's upgrades, newest first").action(act(nodeHistory));
   node
     .command('summary')
     .description('count nodes by chain, state, zone and version')
@@ -82,18 +75,12 @@ export function addNodeCommands(program: Command, act: Act): void {
     .option('--label <name=value>', 'a label; may be repeated', pairs)
     .option('--var <name=value>', 'a node-specific variable for config templates; may be repeated', pairs)
     .action(act<AddFlags>(add));
-  node
-    .command('join-token')
-    .argument('<node>', 'name or id')
-    .description("create a one-time join token for the node's agent")
+  commandWithNode(node, 'join-token', "create a one-time join token for the node's agent")
     .option('--expires <duration>', 'how long the token is valid', duration)
     .action(act<{ expires?: number }>(joinToken));
-  node
-    .command('name-version')
-    .argument('<node>', 'name or id')
+  commandWithNode(node, 'name-version', 'set the version of a node whose checksum is not in any manifest or profile')
     .argument('<binary>', 'the component, e.g. celestia-node')
     .argument('<version>', 'the version that is running')
-    .description('set the version of a node whose checksum is not in any manifest or profile')
     .action(act(nameVersion));
   node
     .command('approve')
@@ -101,10 +88,7 @@ export function addNodeCommands(program: Command, act: Act): void {
     .description('let nodes connect that joined with --require-approval')
     .option('--reason <text>', 'why, for the audit log')
     .action(act<{ reason?: string }>(approve));
-  node
-    .command('remove')
-    .argument('<node>', 'name or id')
-    .description('remove a node from the fleet; its history is kept, and it keeps running on its host')
+  commandWithNode(node, 'remove', 'remove a node from the fleet; its history is kept, and it keeps running on its host')
     .option('--reason <text>', 'why, for the audit log')
     .action(act<{ reason?: string }>(remove));
   addChangeCommands(node, act);
@@ -122,7 +106,7 @@ async function list(io: CommandIo, _: readonly string[], flags: ListFlags): Prom
     zone: flags.zone,
     online: flags.offline ? false : undefined,
   };
-  const items = await allPages<NodeView>(await io.api(), PATHS.nodes, filters);
+  const items = await allPages<NodeView>(io.api, PATHS.nodes, filters);
   io.answer(items, (nodes) => renderNodes(nodes, io.context.now()));
   if (items.length > 0) return;
   const filtered = Object.values(filters).some((value) => value !== undefined);
@@ -130,16 +114,14 @@ async function list(io: CommandIo, _: readonly string[], flags: ListFlags): Prom
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const node = await api.get<NodeDetail>(PATHS.node(await resolveNodeId(api, given)));
+  const node = await io.api.get<NodeDetail>(PATHS.node(await resolveNodeId(io.api, given)));
   io.answer(node, (answer) => renderNode(answer, io.context.now()));
   if (io.format === 'table') await printChartsAndLogs(io, node);
 }
 
 async function why(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const node = await api.get<NodeDetail>(PATHS.node(await resolveNodeId(api, given)));
-  io.answer({ node_id: node.id, node_name: node.name, why: node.why }, renderReasons);
+  const node = await io.api.get<NodeDetail>(PATHS.node(await resolveNodeId(io.api, given)));
+  io.answer({ node_id: node.id, node_name: node.name, why: node.why }, reasonLines);
 }
 
 async function add(io: CommandIo, [name = '']: readonly string[], flags: AddFlags): Promise<void> {
@@ -150,7 +132,7 @@ async function add(io: CommandIo, [name = '']: readonly string[], flags: AddFlag
     ...(flags.label && { labels: flags.label }),
     ...(flags.var && { variables: flags.var }),
   };
-  const node = await (await io.api()).post<NodeView>(PATHS.nodes, request);
+  const node = await io.api.post<NodeView>(PATHS.nodes, request);
   io.answer(node, (answer) => renderNode(answer, io.context.now()));
   io.remark(`Next: hoodctl node join-token ${name}`);
 }
@@ -160,25 +142,22 @@ async function joinToken(
   [given = '']: readonly string[],
   { expires }: { expires?: number },
 ): Promise<void> {
-  const api = await io.api();
   const body = expires === undefined ? {} : { expires_in_seconds: Math.round(expires / 1000) };
-  const token = await api.post<JoinTokenView>(PATHS.nodeJoinToken(await resolveNodeId(api, given)), body);
+  const token = await io.api.post<JoinTokenView>(PATHS.nodeJoinToken(await resolveNodeId(io.api, given)), body);
   io.answer(token, renderJoinToken);
 }
 
 async function approve(io: CommandIo, given: readonly string[], { reason }: { reason?: string }): Promise<void> {
-  const api = await io.api();
   const ids: string[] = [];
-  for (const one of given) ids.push(await resolveNodeId(api, one));
+  for (const one of given) ids.push(await resolveNodeId(io.api, one));
   const nodes: NodeView[] = [];
-  for (const id of ids) nodes.push(await api.post<NodeView>(PATHS.nodeControl(id, 'approve'), { reason }));
+  for (const id of ids) nodes.push(await io.api.post<NodeView>(PATHS.nodeControl(id, 'approve'), { reason }));
   io.answer(nodes, (answer) => renderNodes(answer, io.context.now()));
   io.remark('An approved node connects within a minute.');
 }
 
 async function remove(io: CommandIo, [given = '']: readonly string[], { reason }: { reason?: string }): Promise<void> {
-  const api = await io.api();
-  const node = await api.post<NodeView>(PATHS.nodeControl(await resolveNodeId(api, given), 'remove'), { reason });
+  const node = await io.api.post<NodeView>(PATHS.nodeControl(await resolveNodeId(io.api, given), 'remove'), { reason });
   io.answer(node, ({ name }) => `Removed ${name}. Its history is kept: hoodctl node history ${name}\n`);
   io.remark(
     'To uninstall the agent, run on the host: /usr/lib/hoodcloud-agent/remove.sh (or dpkg --purge hoodcloud-agent)',
@@ -187,7 +166,6 @@ async function remove(io: CommandIo, [given = '']: readonly string[], { reason }
 }
 
 async function nameVersion(io: CommandIo, [given = '', binary = '', version = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const node = await api.post<NodeView>(PATHS.nodeVersion(await resolveNodeId(api, given), binary), { version });
+  const node = await io.api.post<NodeView>(PATHS.nodeVersion(await resolveNodeId(io.api, given), binary), { version });
   io.answer(node, (answer) => renderNode(answer, io.context.now()));
 }

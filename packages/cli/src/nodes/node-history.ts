@@ -1,16 +1,16 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { FleetSummary, NodeUpgradeView } from '@hoodcloud/contracts/http/nodes';
 import { missedText } from '@hoodcloud/contracts/http/signing-text';
+import { attemptStatusText } from '@hoodcloud/contracts/http/view-text';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { renderTable } from '../output/table.ts';
 
 /** `hoodctl node history NODE` */
 export async function nodeHistory(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const items = await allPages<NodeUpgradeView>(api, PATHS.nodeUpgrades(await resolveNodeId(api, given)));
+  const items = await allPages<NodeUpgradeView>(io.api, PATHS.nodeUpgrades(await resolveNodeId(io.api, given)));
   io.answer(items, (upgrades) => renderUpgrades(upgrades, io.context.now()));
   if (items.length === 0) io.remark('This node has not been part of any rollout.');
 }
@@ -21,7 +21,7 @@ export async function nodeSummary(
   _: readonly string[],
   { chain }: { readonly chain?: string },
 ): Promise<void> {
-  const summary = await (await io.api()).get<FleetSummary>(PATHS.fleetSummary, { chain_profile_id: chain });
+  const summary = await io.api.get<FleetSummary>(PATHS.fleetSummary, { chain_profile_id: chain });
   io.answer(summary, renderSummary);
 }
 
@@ -30,7 +30,7 @@ function renderUpgrades(upgrades: readonly NodeUpgradeView[], now: Date): string
     renderAge(one.started_at, now),
     `${one.binary_name} ${one.from_version ?? '?'} → ${one.to_version}`,
     one.direction,
-    one.status,
+    attemptStatusText({ status: one.status, upgrade_phase: one.phase, status_reason: one.reason }),
     one.attempts,
     one.duration_ms === null ? undefined : renderDuration(one.duration_ms),
     missedText(one.missed),

@@ -4,6 +4,7 @@ import {
   componentProblems,
   lagText,
   nodeHealthText,
+  nodeVersionsText,
   noLagText,
   processText,
   readingText,
@@ -29,7 +30,7 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
     node.height,
     node.lag_blocks,
     node.signing && SIGNING_LABELS[node.signing.status],
-    node.components.map((part) => `${part.binary_name} ${part.binary_version ?? 'unknown'}`).join(', '),
+    nodeVersionsText(node),
     renderAge(node.last_heartbeat_at, now),
     node.holds.map(({ kind, version }) => (kind === 'hold' ? 'held' : `pinned to ${version}`)).join(', '),
   ]);
@@ -64,13 +65,8 @@ export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why' | 're
     ['Labels', pairsOf(node.labels)],
     ...(node.holds ?? []).map((hold) => ['Hold', holdText(hold)] as const),
   ]);
-  const why = node.why ? renderReasons({ why: node.why }) : '';
+  const why = node.why ? reasonLines({ why: node.why }) : '';
   return node.components.length === 0 ? head + why : `${head}${why}\n${renderComponents(node)}`;
-}
-
-/** Why it waits, and what to do about it. */
-export function renderReasons({ why }: Pick<NodeDetail, 'why'>): string {
-  return reasonLines({ why }).join('');
 }
 
 function agentOf(node: NodeView, now: Date): string {

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type {
   NotificationChannelView,
@@ -6,11 +7,16 @@ import type {
 } from '@hoodcloud/contracts/http/notifications';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import type { ApiClient } from '../api/api-client.ts';
+import { allPages } from '../api/api-client.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
+import { EXIT } from '../core/exit-code.ts';
 import { renderTable } from '../output/table.ts';
-import { awaitDelivery } from './await-delivery.ts';
+
+const POLL_MS = 500;
+/** A receiver has 10 s to respond, and the channel may still be sending another message. */
+const PATIENCE_MS = 40_000;
 
 interface ChannelOption {
   readonly channel?: string;
@@ -39,16 +45,15 @@ export function addNotificationCommands(program: Command, act: Act): void {
 }
 
 async function list(io: CommandIo): Promise<void> {
-  const { items } = await (await io.api()).get<{ items: NotificationChannelView[] }>(PATHS.notificationChannels);
+  const { items } = await io.api.get<{ items: NotificationChannelView[] }>(PATHS.notificationChannels);
   io.answer(items, (channels) => renderChannels(channels, io.context.now()));
   if (items.length === 0)
     io.remark("No channels found. Configure them in the reconciler's HOODCLOUD_NOTIFICATIONS_FILE.");
 }
 
 async function test(io: CommandIo, [name = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const ordered = await api.post<NotificationDeliveryView>(PATHS.notificationChannelControl(name, 'test'));
-  const delivery = await awaitDelivery(api, ordered, io.context.interrupted);
+  const ordered = await io.api.post<NotificationDeliveryView>(PATHS.notificationChannelControl(name, 'test'));
+  const delivery = await awaitDelivery(io.api, ordered, io.context.interrupted);
   io.answer(delivery, ({ channel }) => `Delivered the test message to ${channel}.\n`);
 }
 
@@ -62,9 +67,8 @@ async function retry(io: CommandIo, [given]: readonly string[], { channel }: Cha
   if ((given === undefined) === (channel === undefined)) {
     throw new UsageError('Specify either one message or a channel.', { next: 'hoodctl notification dead-letters' });
   }
-  const api = await io.api();
   if (channel !== undefined) {
-    const answer = await api.post<ResendAnswer>(PATHS.notificationChannelControl(channel, 'retry'));
+    const answer = await io.api.post<ResendAnswer>(PATHS.notificationChannelControl(channel, 'retry'));
     io.answer(answer, ({ due }) => `${due} queued for redelivery: hoodctl notification list\n`);
     return;
   }
@@ -74,13 +78,13 @@ async function retry(io: CommandIo, [given]: readonly string[], { channel }: Cha
     const what = letter ? `More than one dead letter begins with "${given}".` : `There is no dead letter "${given}".`;
     throw new CliError(what, { next: 'hoodctl notification dead-letters' });
   }
-  const ordered = await api.post<NotificationDeliveryView>(PATHS.notificationDeliveryRetry(letter.id));
-  const delivery = await awaitDelivery(api, ordered, io.context.interrupted);
+  const ordered = await io.api.post<NotificationDeliveryView>(PATHS.notificationDeliveryRetry(letter.id));
+  const delivery = await awaitDelivery(io.api, ordered, io.context.interrupted);
   io.answer(delivery, ({ channel: name }) => `Delivered to ${name}.\n`);
 }
 
 async function dead(io: CommandIo, channel?: string): Promise<NotificationDeliveryView[]> {
-  return allPages<NotificationDeliveryView>(await io.api(), PATHS.notificationDeliveries, { status: 'dead', channel });
+  return allPages<NotificationDeliveryView>(io.api, PATHS.notificationDeliveries, { status: 'dead', channel });
 }
 
 function renderChannels(channels: readonly NotificationChannelView[], now: Date): string {
@@ -127,4 +131,31 @@ function renderLetters(letters: readonly NotificationDeliveryView[], now: Date):
     letter.last_error,
   ]);
   return renderTable(['id', 'channel', 'event', 'rollout', 'attempts', 'failed', 'last error'], rows);
+}
+
+/**
+ * Waits until the receiver accepts a queued message.
+ * @throws CliError if delivery fails, or if no reconciler sends the message in time
+ */
+async function awaitDelivery(
+  api: ApiClient,
+  ordered: NotificationDeliveryView,
+  interrupted: AbortSignal,
+): Promise<NotificationDeliveryView> {
+  const deadline = Date.now() + PATIENCE_MS;
+  let delivery = ordered;
+  while (delivery.status === 'due') {
+    if (Date.now() > deadline) {
+      throw new CliError(`Nothing was sent within ${PATIENCE_MS / 1000} s; the message is still queued.`, {
+        exitCode: EXIT.timedOut,
+        next: 'check that a reconciler is running (its /readyz), then: hoodctl notification list',
+      });
+    }
+    await sleep(POLL_MS, undefined, { signal: interrupted });
+    delivery = await api.get<NotificationDeliveryView>(PATHS.notificationDelivery(delivery.id));
+  }
+  if (delivery.status === 'delivered') return delivery;
+  throw new CliError(`${delivery.channel}: ${delivery.last_error ?? 'not delivered'}.`, {
+    next: `fix the channel and try again: hoodctl notification test ${delivery.channel}`,
+  });
 }

@@ -8,10 +8,10 @@ interface WithReasons {
 }
 
 /** Renders the waiting reasons and the next step, omitting the reason that is already shown as the status reason. */
-export function reasonLines({ why, status_reason: shown = null }: WithReasons): string[] {
+export function reasonLines({ why, status_reason: shown = null }: WithReasons): string {
   const lines = why
     .filter(({ sentence }) => sentence !== shown?.sentence)
     .map(({ sentence }) => `${oneLine(sentence)}\n`);
   const next = nextStep(why);
-  return next === null ? lines : [...lines, `What to do: ${next}\n`];
+  return lines.join('') + (next === null ? '' : `What to do: ${next}\n`);
 }

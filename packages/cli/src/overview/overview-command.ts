@@ -16,7 +16,7 @@ export function addOverviewCommand(program: Command, act: Act): void {
 }
 
 async function show(io: CommandIo): Promise<void> {
-  const overview = await (await io.api()).get<Overview>(PATHS.overview);
+  const overview = await io.api.get<Overview>(PATHS.overview);
   io.answer(overview, (shown) => renderOverview(shown, io));
 }
 

@@ -1,9 +1,10 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { SAVED_PLAN_STATES, type SavedPlanDetail, type SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolvePlanId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { actionCommand, commandWithId } from '../command/subcommands.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { renderSavedPlan, renderSavedPlans } from '../rollouts/saved-plan-text.ts';
 import { confirmDowngrades, type StartFlags, startAt, YES_TO_DOWNGRADE } from '../rollouts/start-rollout.ts';
@@ -28,41 +29,29 @@ export function addPlanCommands(program: Command, act: Act): void {
     .option('--chain <id>', 'only this chain')
     .addOption(new Option('--state <state>', 'only this state').choices(SAVED_PLAN_STATES))
     .action(act<{ chain?: string; state?: string }>(list));
-  plan
-    .command('show')
-    .argument('<id>', 'the plan, or "latest"')
-    .description('show a saved plan and what changed since it was saved')
-    .action(act(show));
-  plan
-    .command('start')
-    .argument('<id>', 'the plan, or "latest"')
-    .description('start the planned rollout if nothing changed since the plan was saved')
-    .option('--watch', 'watch the progress')
-    .option('--reason <text>', 'reason, recorded in the audit log')
-    .option('--dry-run', 'check whether the action is allowed, without performing it')
+  commandWithId(plan, 'show', 'show a saved plan and what changed since it was saved').action(act(show));
+  actionCommand(plan, 'start', 'start the planned rollout if nothing changed since the plan was saved')
     .option(...YES_TO_DOWNGRADE)
     .addHelpText('after', START_AFTER)
     .action(act<StartFlags>(start));
 }
 
 async function list(io: CommandIo, _: readonly string[], { chain, state }: { chain?: string; state?: string }) {
-  const plans = await allPages<SavedPlanView>(await io.api(), PATHS.savedPlans, { chain_profile_id: chain, state });
+  const plans = await allPages<SavedPlanView>(io.api, PATHS.savedPlans, { chain_profile_id: chain, state });
   io.answer(plans, renderSavedPlans);
   if (plans.length === 0) io.remark('No saved plans found. Next: hoodctl rollout plan --help');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  io.answer(await api.get<SavedPlanDetail>(PATHS.savedPlan(await resolvePlanId(api, given))), renderSavedPlan);
+  io.answer(await io.api.get<SavedPlanDetail>(PATHS.savedPlan(await resolvePlanId(io.api, given))), renderSavedPlan);
 }
 
 async function start(io: CommandIo, [given = '']: readonly string[], flags: StartFlags): Promise<ExitCode | undefined> {
-  const api = await io.api();
-  const id = await resolvePlanId(api, given);
+  const id = await resolvePlanId(io.api, given);
   await confirmDowngrades(
     io,
     flags,
-    async () => (await api.get<SavedPlanDetail>(PATHS.savedPlan(id))).plan.downgrades,
+    async () => (await io.api.get<SavedPlanDetail>(PATHS.savedPlan(id))).plan.downgrades,
     `hoodctl plan show ${id}`,
   );
   return startAt(io, PATHS.savedPlanStart(id), flags);

@@ -5,7 +5,8 @@ import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
 import { resolveRolloutId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
+import { duration } from '../command/option-values.ts';
+import { commandWithId } from '../command/subcommands.ts';
 import { renderTable } from '../output/table.ts';
 
 interface OverrideFlags {
@@ -16,20 +17,15 @@ interface OverrideFlags {
 
 /** `hoodctl rollout override|overrides` */
 export function addOverrideCommands(rollout: Command, act: Act): void {
-  rollout
-    .command('override')
-    .argument('<id>', 'the rollout, or "latest"')
+  commandWithId(rollout, 'override', 'temporarily override one rule for one rollout; requires the override scope')
     .argument('<rule>', 'as "rollout overrides" lists it, such as freeze/payout')
-    .description('temporarily override one rule for one rollout; requires the override scope')
     .requiredOption('--reason <text>', 'reason, recorded in the audit log with your name')
     .option('--for <duration>', 'when the override expires, at most 7d (default: 4h)', duration)
     .option('--dry-run', 'check whether the action is allowed, without performing it')
     .action(act<OverrideFlags>(override));
-  rollout
-    .command('overrides')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description('list the blocking rules that can be overridden, and existing overrides')
-    .action(act(overrides));
+  commandWithId(rollout, 'overrides', 'list the blocking rules that can be overridden, and existing overrides').action(
+    act(overrides),
+  );
 }
 
 async function override(
@@ -37,21 +33,19 @@ async function override(
   [given = '', rule = '']: readonly string[],
   { reason, for: ms, dryRun }: OverrideFlags,
 ): Promise<void> {
-  const api = await io.api();
   const body: OverrideRequest = {
     rule,
     reason,
     ...(ms !== undefined && { expires_in_seconds: Math.round(ms / 1000) }),
   };
-  const id = await resolveRolloutId(api, given);
-  const answer = await api.post<RolloutOverrides>(PATHS.rolloutOverrides(id), body, { dry_run: dryRun });
+  const id = await resolveRolloutId(io.api, given);
+  const answer = await io.api.post<RolloutOverrides>(PATHS.rolloutOverrides(id), body, { dry_run: dryRun });
   if (dryRun) io.remark('It is allowed now; nothing was changed.');
   else io.answer(answer, (found) => renderOverrides(found, io.context.now()));
 }
 
 async function overrides(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const found = await api.get<RolloutOverrides>(PATHS.rolloutOverrides(await resolveRolloutId(api, given)));
+  const found = await io.api.get<RolloutOverrides>(PATHS.rolloutOverrides(await resolveRolloutId(io.api, given)));
   io.answer(found, (answer) => renderOverrides(answer, io.context.now()));
 }
 

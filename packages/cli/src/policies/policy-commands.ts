@@ -5,7 +5,7 @@ import { freezeStateText, managedByText, policyText } from '@hoodcloud/contracts
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';
 import { stringify } from 'yaml';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
@@ -54,13 +54,13 @@ async function list(
   _: readonly string[],
   { kind, managedBy }: { kind?: string; managedBy?: string },
 ): Promise<void> {
-  const items = await allPages<PolicyView>(await io.api(), PATHS.policies, { kind, managed_by: managedBy });
+  const items = await allPages<PolicyView>(io.api, PATHS.policies, { kind, managed_by: managedBy });
   io.answer(items, (policies) => renderPolicies(policies, io.context.now()));
   if (items.length === 0) io.remark('No policies found. Next: hoodctl apply --help');
 }
 
 async function show(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const policy = await (await io.api()).get<PolicyView>(pathOf(given));
+  const policy = await io.api.get<PolicyView>(pathOf(given));
   io.answerVerbatim(
     policy,
     ({ spec }) => `${io.localTimes(renderPolicy(policy, io.context.now()))}\n${stringify(spec)}`,
@@ -68,7 +68,7 @@ async function show(io: CommandIo, [given = '']: readonly string[]): Promise<voi
 }
 
 async function remove(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const policy = await (await io.api()).delete<PolicyView>(pathOf(given));
+  const policy = await io.api.delete<PolicyView>(pathOf(given));
   io.answer(policy, () => `Deleted ${given}.\n`);
 }
 

@@ -6,9 +6,9 @@ import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import type { ReasonCode } from '@hoodcloud/domain/reasons/reasons';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Command } from 'commander';
-import type { ApiClient } from '../api/api-client.ts';
 import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { type ActionFlags, actionCommand } from '../command/subcommands.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { addRollbackOptions, type RollbackFlags, reviewRollback, rollbackTerms } from './review-rollback.ts';
@@ -17,18 +17,13 @@ import { renderRollout } from './rollout-text.ts';
 const POLL_MS = 200;
 const MAX_POLLS = 25;
 
-interface ControlFlags extends RollbackFlags {
-  readonly reason?: string;
-  readonly dryRun?: boolean;
-  readonly watch?: boolean;
-}
+type ControlFlags = ActionFlags & RollbackFlags;
 
 interface ControlCommand {
+  /** Also the last part of the endpoint's path. */
   readonly name: string;
-  /** Last part of the endpoint's path. */
-  readonly endpoint: string;
   readonly what: string;
-  readonly forNode: boolean;
+  readonly forNode?: true;
   /** Whether the rollout has processed the request. Absent if the request has no visible effect to wait for. */
   readonly taken?: (rollout: RolloutDetail) => boolean;
 }
@@ -41,44 +36,33 @@ const says = ({ waiting }: RolloutDetail, code: ReasonCode): boolean =>
 const CONTROLS: readonly ControlCommand[] = [
   {
     name: 'pause',
-    endpoint: 'pause',
     what: 'stop starting nodes, and disarm a fork; upgrades in progress finish',
-    forNode: false,
     taken: (rollout) => rollout.status !== 'running' || says(rollout, 'pausing'),
   },
   {
     name: 'resume',
-    endpoint: 'resume',
     what: 'continue; earlier failures no longer count',
-    forNode: false,
     taken: ({ status }) => status !== 'paused',
   },
   {
     name: 'approve',
-    endpoint: 'approve',
     what: 'approve the canaries of a breaking migration, or the start as the second approver',
-    forNode: false,
     taken: ({ waiting }) => !(waiting?.reasons ?? []).some(({ code }) => asksForApproval(code)),
   },
   {
     name: 'cancel',
-    endpoint: 'cancel',
     what: 'stop permanently; upgrades in progress finish unless their agent is offline',
-    forNode: false,
     taken: (rollout) => isEndedRollout(rollout.status) || says(rollout, 'canceling'),
   },
-  { name: 'force', endpoint: 'force', what: 'ignore the failure threshold', forNode: false },
+  { name: 'force', what: 'ignore the failure threshold' },
   {
     name: 'rollback',
-    endpoint: 'rollback',
     what: 'roll back every upgraded node to its previous version; --dry-run shows the plan',
-    forNode: false,
     taken: (rollout) => rollout.direction === 'rollback' || says(rollout, 'rollback_draining'),
   },
-  { name: 'retry', endpoint: 'retry', what: 'retry a node that failed, was rolled back or was skipped', forNode: true },
+  { name: 'retry', what: 'retry a node that failed, was rolled back or was skipped', forNode: true },
   {
     name: 'skip',
-    endpoint: 'skip',
     what: 'skip a node that has not started, or whose agent is offline',
     forNode: true,
   },
@@ -87,17 +71,10 @@ const CONTROLS: readonly ControlCommand[] = [
 /** Adds one command per action. */
 export function addControlCommands(rollout: Command, act: Act): void {
   for (const control of CONTROLS) {
-    const command = rollout
-      .command(control.name)
-      .argument('<id>', 'the rollout, or "latest"')
-      .description(control.what);
+    const command = actionCommand(rollout, control.name, control.what);
     if (control.forNode) command.argument('<node>', 'the node, by name or id');
     if (control.name === 'rollback' || control.name === 'retry') addRollbackOptions(command);
-    command
-      .option('--reason <text>', 'reason, recorded in the audit log')
-      .option('--dry-run', 'check whether the action is allowed, without performing it')
-      .option('--watch', 'watch the progress')
-      .action(act<ControlFlags>((io, args, flags) => order(io, control, args, flags)));
+    command.action(act<ControlFlags>((io, args, flags) => order(io, control, args, flags)));
   }
 }
 
@@ -108,24 +85,23 @@ async function order(
   flags: ControlFlags,
 ): Promise<ExitCode | undefined> {
   const { reason, dryRun, watch } = flags;
-  const api = await io.api();
-  const id = await resolveRolloutId(api, given);
+  const id = await resolveRolloutId(io.api, given);
   const path = control.forNode
-    ? PATHS.rolloutNodeControl(id, await resolveRolloutNodeId(api, id, node), control.endpoint)
-    : PATHS.rolloutControl(id, control.endpoint);
+    ? PATHS.rolloutNodeControl(id, await resolveRolloutNodeId(io.api, id, node), control.name)
+    : PATHS.rolloutControl(id, control.name);
   const terms =
     control.name === 'rollback' ? await reviewRollback(io, PATHS.rollbackPlan(id), flags) : rollbackTerms(flags);
   // A person wants to see what follows from the request. Programs get the whole history.
   const before =
     watch && io.format === 'table'
-      ? await api.get<EventPage>(PATHS.rolloutEvents(id), { newest: true, limit: 1 })
+      ? await io.api.get<EventPage>(PATHS.rolloutEvents(id), { newest: true, limit: 1 })
       : null;
-  await api.post(path, { ...terms, ...(reason && { reason }) }, { dry_run: dryRun });
+  await io.api.post(path, { ...terms, ...(reason && { reason }) }, { dry_run: dryRun });
   if (dryRun) {
     io.remark(`${control.name} is allowed now; nothing was changed.`);
     return undefined;
   }
-  const rollout = await untilTaken(io, api, id, control);
+  const rollout = await untilTaken(io, id, control);
   if (watch) return watchRollout(io, id, undefined, before?.items.at(-1));
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
   if (!isEndedRollout(rollout.status)) io.remark(`Requested. Next: hoodctl rollout status ${id} --watch`);
@@ -136,14 +112,9 @@ async function order(
  * The rollout processes a request asynchronously, so this polls until the effect is visible. It gives up silently after
  * a few seconds, since upgrades in progress may have to finish first.
  */
-async function untilTaken(
-  io: CommandIo,
-  api: ApiClient,
-  id: string,
-  { taken = () => true }: ControlCommand,
-): Promise<RolloutDetail> {
+async function untilTaken(io: CommandIo, id: string, { taken = () => true }: ControlCommand): Promise<RolloutDetail> {
   for (let look = 0; ; look += 1) {
-    const rollout = await api.get<RolloutDetail>(PATHS.rollout(id));
+    const rollout = await io.api.get<RolloutDetail>(PATHS.rollout(id));
     if (taken(rollout) || look === MAX_POLLS) return rollout;
     await sleep(POLL_MS, undefined, { signal: io.context.interrupted });
   }

@@ -1,18 +1,28 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
+import type { CreateRolloutInput } from '@hoodcloud/contracts/http/rollout-requests';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { Command } from 'commander';
 import { resolveRolloutId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
 import { helpText } from '../command/help.ts';
+import { duration } from '../command/option-values.ts';
 import { canAsk } from '../command/questions.ts';
+import { actionCommand } from '../command/subcommands.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { planExitCode, renderPlan } from './plan-text.ts';
 import { type RequestFlags, rolloutRequest, withRequestOptions } from './rollout-request.ts';
 import { renderRollout } from './rollout-text.ts';
-import { savePlan } from './save-plan.ts';
+import { renderSavedPlan } from './saved-plan-text.ts';
 import { type StartFlags, startAndShow, YES_TO_DOWNGRADE } from './start-rollout.ts';
+
+export interface SaveFlags {
+  readonly request: CreateRolloutInput;
+  /** Milliseconds. */
+  readonly validFor?: number;
+  readonly reason?: string;
+}
 
 const PLAN_AFTER = `
 Shows which nodes would be upgraded in which order, which are skipped and why, and every rule the request breaks.
@@ -51,13 +61,7 @@ export function addCreateCommands(rollout: Command, act: Act): void {
     .option(...YES_TO_DOWNGRADE)
     .addHelpText('after', helpText(CREATE_AFTER, '\n  $ hoodctl rollout create -f rollout.yaml --start --watch'))
     .action(act<RequestFlags & StartFlags & { start?: boolean }>(create));
-  rollout
-    .command('start')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description('start a pending rollout')
-    .option('--watch', 'watch the progress')
-    .option('--reason <text>', 'reason, recorded in the audit log')
-    .option('--dry-run', 'check whether the action is allowed, without performing it')
+  actionCommand(rollout, 'start', 'start a pending rollout')
     .option(...YES_TO_DOWNGRADE)
     .action(act<StartFlags>(start));
 }
@@ -69,9 +73,8 @@ interface PlanFlags extends RequestFlags {
 }
 
 async function plan(io: CommandIo, _: readonly string[], flags: PlanFlags): Promise<ExitCode> {
-  const api = await io.api();
-  if (flags.save) return savePlan(io, { request: await rolloutRequest(api, flags), ...flags });
-  const answer = await api.post<RolloutPlanView>(PATHS.rolloutPlan, await rolloutRequest(api, flags));
+  if (flags.save) return savePlan(io, { request: await rolloutRequest(io.api, flags), ...flags });
+  const answer = await io.api.post<RolloutPlanView>(PATHS.rolloutPlan, await rolloutRequest(io.api, flags));
   io.answer(answer, renderPlan);
   return planExitCode(answer);
 }
@@ -81,8 +84,7 @@ async function create(
   _: readonly string[],
   flags: RequestFlags & StartFlags & { start?: boolean },
 ): Promise<ExitCode | undefined> {
-  const api = await io.api();
-  const created = await api.post<RolloutDetail>(PATHS.rollouts, await rolloutRequest(api, flags));
+  const created = await io.api.post<RolloutDetail>(PATHS.rollouts, await rolloutRequest(io.api, flags));
   const willAsk = flags.start && !flags.yes && canAsk(io);
   if (!willAsk) for (const { message } of created.downgrades ?? []) io.remark(message);
   if (!flags.start) {
@@ -94,5 +96,17 @@ async function create(
 }
 
 async function start(io: CommandIo, [given = '']: readonly string[], flags: StartFlags): Promise<ExitCode | undefined> {
-  return startAndShow(io, await resolveRolloutId(await io.api(), given), flags);
+  return startAndShow(io, await resolveRolloutId(io.api, given), flags);
+}
+
+/** Saves a plan and shows it; exits as `rollout plan` does. */
+async function savePlan(io: CommandIo, { request, validFor, reason }: SaveFlags): Promise<ExitCode> {
+  const saved = await io.api.post<SavedPlanDetail>(PATHS.savedPlans, {
+    request,
+    ...(validFor !== undefined && { valid_for_ms: validFor }),
+    ...(reason !== undefined && { reason }),
+  });
+  io.answer(saved, renderSavedPlan);
+  io.remark(`Saved but not started. Next: hoodctl plan start ${saved.id} --watch`);
+  return planExitCode(saved.plan);
 }

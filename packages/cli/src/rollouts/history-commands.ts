@@ -3,30 +3,27 @@ import type { NodeTimeline, RolloutMetrics } from '@hoodcloud/contracts/http/rol
 import { attemptSpans, downtimeText, phasesText } from '@hoodcloud/contracts/http/timeline-text';
 import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolveRolloutId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { commandWithId } from '../command/subcommands.ts';
 import { renderTable } from '../output/table.ts';
 
 /** `timeline` and `metrics`. */
 export function addHistoryCommands(rollout: Command, act: Act): void {
-  rollout
-    .command('timeline')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description("show how long each phase of each node's upgrade took, and its downtime")
+  commandWithId(rollout, 'timeline', "show how long each phase of each node's upgrade took, and its downtime")
     .addOption(new Option('--order <order>', 'which nodes come first').choices(['first', 'latest', 'downtime']))
     .action(act<{ order?: string }>(timeline));
-  rollout
-    .command('metrics')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description('compare block rate, peers and memory before and after the upgrade, and with other nodes')
-    .action(act(metrics));
+  commandWithId(
+    rollout,
+    'metrics',
+    'compare block rate, peers and memory before and after the upgrade, and with other nodes',
+  ).action(act(metrics));
 }
 
 async function timeline(io: CommandIo, [given = '']: readonly string[], { order }: { order?: string }): Promise<void> {
-  const api = await io.api();
-  const path = PATHS.rolloutTimeline(await resolveRolloutId(api, given));
-  const items = await allPages<NodeTimeline>(api, path, { order });
+  const path = PATHS.rolloutTimeline(await resolveRolloutId(io.api, given));
+  const items = await allPages<NodeTimeline>(io.api, path, { order });
   const rowOf = (node: NodeTimeline) => [
     node.node_name,
     node.status,
@@ -38,8 +35,7 @@ async function timeline(io: CommandIo, [given = '']: readonly string[], { order 
 }
 
 async function metrics(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const answer = await api.get<RolloutMetrics>(PATHS.rolloutMetrics(await resolveRolloutId(api, given)));
+  const answer = await io.api.get<RolloutMetrics>(PATHS.rolloutMetrics(await resolveRolloutId(io.api, given)));
   const heads = ['group', 'nodes', 'sampled', 'blocks/min before', 'after', 'peers before', 'after'];
   io.answer(answer, ({ series, memory = [] }) => renderTable(heads, series.map(metricsRow)) + memoryTable(memory));
 }

@@ -46,8 +46,11 @@ it.each([
   expect(requests.at(-1)?.body).toHaveProperty('failure_classes', { artifact: 1, state: 2 });
 });
 
-it.each(['rollout plan --help', 'rollout create --help', 'completion bash'])('hides --bear in %s', async (line) => {
-  const { out } = await runWith(() => null, ...line.split(' '));
-  expect(out).toContain('--tolerate');
-  expect(out).not.toContain('--bear');
-});
+it.each(['rollout plan --help-all', 'rollout create --help-all', 'completion bash'])(
+  'hides --bear in %s',
+  async (line) => {
+    const { out } = await runWith(() => null, ...line.split(' '));
+    expect(out).toContain('--tolerate');
+    expect(out).not.toContain('--bear');
+  },
+);

@@ -8,10 +8,11 @@ import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollo
 import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
+import { duration } from '../command/option-values.ts';
+import { commandWithId } from '../command/subcommands.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { validatorsOfRollout } from '../signing/signing-command.ts';
 import { renderValidators } from '../signing/signing-grid.ts';
@@ -32,35 +33,20 @@ Exits 0 completed, 1 failed or canceled, 3 paused or waiting for an operator, 5 
 
 /** `status`, `nodes`, `batches`, `timeline`, `metrics`, `logs`, `events`, `list`. */
 export function addReadCommands(rollout: Command, act: Act): void {
-  rollout
-    .command('status')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description('show a rollout and why it is waiting')
+  commandWithId(rollout, 'status', 'show a rollout and why it is waiting')
     .option('--watch', 'watch the progress')
     .option('--timeout <duration>', 'with --watch: give up after this time, e.g. 30m', duration)
     .addHelpText('after', STATUS_AFTER)
     .action(act<{ watch?: boolean; timeout?: number }>(status));
-  rollout
-    .command('nodes')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description('show the nodes of a rollout with their status, phase and reason')
-    .action(act(nodes));
-  rollout
-    .command('batches')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description('show the progress of each batch; similar batches share a line')
-    .action(act(batches));
+  commandWithId(rollout, 'nodes', 'show the nodes of a rollout with their status, phase and reason').action(act(nodes));
+  commandWithId(rollout, 'batches', 'show the progress of each batch; similar batches share a line').action(
+    act(batches),
+  );
   addHistoryCommands(rollout, act);
-  rollout
-    .command('logs')
-    .argument('<id>', 'the rollout, or "latest"')
+  commandWithId(rollout, 'logs', 'show the last log lines of the version that failed on a node')
     .argument('<node>', 'the node, by name or id')
-    .description('show the last log lines of the version that failed on a node')
     .action(act(logs));
-  rollout
-    .command('events')
-    .argument('<id>', 'the rollout, or "latest"')
-    .description('show the history of a rollout')
+  commandWithId(rollout, 'events', 'show the history of a rollout')
     .option('--follow', 'keep printing new events')
     .action(act<EventsFlags>(events));
   rollout
@@ -76,12 +62,11 @@ async function status(
   [given = '']: readonly string[],
   flags: { watch?: boolean; timeout?: number },
 ): Promise<ExitCode> {
-  const api = await io.api();
-  const id = await resolveRolloutId(api, given);
+  const id = await resolveRolloutId(io.api, given);
   if (flags.watch) return watchRollout(io, id, flags.timeout);
   const [validators, rollout] = await Promise.all([
-    io.format === 'table' ? validatorsOfRollout(api, id, VALIDATORS_SHOWN) : null,
-    api.get<RolloutDetail>(PATHS.rollout(id)),
+    io.format === 'table' ? validatorsOfRollout(io.api, id, VALIDATORS_SHOWN) : null,
+    io.api.get<RolloutDetail>(PATHS.rollout(id)),
   ]);
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
   if (validators) io.print(`\n${renderValidators(validators, rollout.fork?.phase === 'halted')}`);
@@ -89,40 +74,36 @@ async function status(
 }
 
 async function nodes(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const id = await resolveRolloutId(api, given);
-  const rollout = await api.get<RolloutDetail>(PATHS.rollout(id));
-  const items = await allPages<RolloutNodeView>(api, PATHS.rolloutNodes(id));
+  const id = await resolveRolloutId(io.api, given);
+  const rollout = await io.api.get<RolloutDetail>(PATHS.rollout(id));
+  const items = await allPages<RolloutNodeView>(io.api, PATHS.rolloutNodes(id));
   io.answer(items, (answer) => renderRolloutNodes(rollout, answer, io.context.now()));
 }
 
 async function batches(io: CommandIo, [given = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const id = await resolveRolloutId(api, given);
-  const rollout = await api.get<RolloutDetail>(PATHS.rollout(id));
-  const answer = await api.get<RolloutBatchesView>(PATHS.rolloutBatches(id));
+  const id = await resolveRolloutId(io.api, given);
+  const rollout = await io.api.get<RolloutDetail>(PATHS.rollout(id));
+  const answer = await io.api.get<RolloutBatchesView>(PATHS.rolloutBatches(id));
   io.answer(answer, (of) => renderRolloutBatches(rollout, of));
   if (answer.items.length === 0) io.remark('The nodes are chosen when the rollout starts.');
 }
 
 async function logs(io: CommandIo, [given = '', node = '']: readonly string[]): Promise<void> {
-  const api = await io.api();
-  const id = await resolveRolloutId(api, given);
-  const nodeId = await resolveRolloutNodeId(api, id, node);
-  const answer = await api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(id, nodeId));
+  const id = await resolveRolloutId(io.api, given);
+  const nodeId = await resolveRolloutNodeId(io.api, id, node);
+  const answer = await io.api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(id, nodeId));
   io.answerVerbatim(answer, ({ lines }) => lines.map((line) => `${oneLine(line)}\n`).join(''));
   if (answer.lines.length === 0)
     io.remark(`No version failed on ${answer.node_name} in this rollout, so no log was stored.`);
 }
 
 async function events(io: CommandIo, [given = '']: readonly string[], flags: EventsFlags): Promise<void> {
-  await printEvents(io, PATHS.rolloutEvents(await resolveRolloutId(await io.api(), given)), flags);
+  await printEvents(io, PATHS.rolloutEvents(await resolveRolloutId(io.api, given)), flags);
 }
 
 async function list(io: CommandIo, _: readonly string[], flags: { chain?: string; status?: string }): Promise<void> {
-  const api = await io.api();
   const query = { chain_profile_id: flags.chain, status: flags.status };
-  const items = await allPages<RolloutView>(api, PATHS.rollouts, query);
+  const items = await allPages<RolloutView>(io.api, PATHS.rollouts, query);
   io.answer(items, (answer) => renderRollouts(answer, io.context.now()));
   if (items.length === 0) io.remark('No rollouts found. Next: hoodctl rollout plan --help');
 }

@@ -32,13 +32,11 @@ export function rollbackTerms({ acknowledgeStateRisk, keepData }: RollbackFlags)
 export async function reviewRollback(io: CommandIo, path: string, flags: RollbackFlags): Promise<RollbackRequest> {
   const terms = rollbackTerms(flags);
   if (!flags.dryRun && io.format !== 'table') return terms;
-  const plan = await (await io.api())
-    .get<RollbackPlanView>(path, { keep_data: flags.keepData })
-    .catch((error: unknown) => {
-      // An older control plane has no plans, and the request itself reports an unknown id.
-      if (error instanceof ApiError && error.status === 404) return null;
-      throw error;
-    });
+  const plan = await io.api.get<RollbackPlanView>(path, { keep_data: flags.keepData }).catch((error: unknown) => {
+    // An older control plane has no plans, and the request itself reports an unknown id.
+    if (error instanceof ApiError && error.status === 404) return null;
+    throw error;
+  });
   if (plan === null) return terms;
   if (flags.dryRun) io.answer(plan, renderRollbackPlan);
   else io.remark(io.localTimes(renderRollbackPlan(oneLineIn(plan))));

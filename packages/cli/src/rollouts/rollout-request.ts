@@ -1,5 +1,7 @@
 import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { FileFormatError, parseYamlInput } from '@hoodcloud/contracts/files/yaml-file';
+import { createRolloutGroupSchema } from '@hoodcloud/contracts/http/rollout-groups';
+import { ROLLOUT_OPTIONS } from '@hoodcloud/contracts/http/rollout-options';
 import { type CreateRolloutInput, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
@@ -10,11 +12,9 @@ import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window-text';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
-import { duration } from '../command/duration-option.ts';
-import { wholeNumber } from '../command/number-options.ts';
+import { duration, share, wholeNumber } from '../command/option-values.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { manifestFork } from '../manifests/manifest-fork.ts';
-import { optionFlags, optionsFromFlags } from './option-flags.ts';
 import { failureLimit, labels, namedBatch, ramp } from './order-flags.ts';
 
 /** What `plan` and `create` take besides the flags of `option-flags.ts`; flags override the file. */
@@ -116,7 +116,7 @@ export function withSharedOptions(command: Command): Command {
  * @throws UsageError when the file is wrong, naming file, line and column, or when something needed is missing
  */
 export async function rolloutRequest(api: ApiClient, flags: RequestFlags): Promise<CreateRolloutInput> {
-  const fromFile = flags.file === undefined ? {} : await readRequestFile(flags.file);
+  const fromFile = await readRequestFile(flags.file, 'rollout');
   const request = { ...fromFile, ...(await fieldsOfFlags(api, flags)) };
   // Without a manifest, `source_version` selects no nodes.
   if (flags.sourceVersion !== undefined && request.upgrade_id === undefined)
@@ -181,17 +181,20 @@ export function typesOfFlag(text: string): string[] {
   return text.split(',').map((type) => type.trim());
 }
 
-async function readRequestFile(file: string): Promise<Partial<CreateRolloutInput>> {
+/** The fields of `--file`; none without it. */
+export async function readRequestFile(file: string | undefined, noun: 'rollout' | 'group'): Promise<object> {
+  if (file === undefined) return {};
+  const schema = noun === 'group' ? createRolloutGroupSchema.partial() : createRolloutSchema.partial();
   const content = await readYamlBytes(file).catch((error: NodeJS.ErrnoException) => {
-    throw new UsageError(`${file} can't be read: ${error.message}`, { next: 'hoodctl rollout create --help' });
+    throw new UsageError(`${file} can't be read: ${error.message}`, { next: `hoodctl ${noun} create --help` });
   });
   try {
-    return parseYamlInput(file, content, createRolloutSchema.partial()) as Partial<CreateRolloutInput>;
+    return parseYamlInput(file, content, schema);
   } catch (error) {
     if (!(error instanceof FileFormatError)) throw error;
-    throw new UsageError(`${file} is not a valid rollout.`, {
+    throw new UsageError(`${file} is not a valid ${noun}.`, {
       details: error.problems,
-      next: 'fix these fields; for usage: hoodctl rollout create --help',
+      next: `fix these fields; for usage: hoodctl ${noun} create --help-all`,
     });
   }
 }
@@ -211,4 +214,22 @@ function weeklyWindows(text: string, before: readonly WeeklyWindow[] = []): Week
 
 function toRequest({ time_zone, weekly }: WeeklyWindow): NonNullable<CreateRolloutInput['windows']>[number] {
   return { time_zone, weekly: weekly.map(({ days, from, to }) => ({ days: [...days], from, to })) };
+}
+
+/** One flag for each rollout option, by the option's name. Its type decides how the argument is read. */
+function optionFlags(): Map<string, Option> {
+  return new Map(
+    Object.entries(ROLLOUT_OPTIONS).map(([name, { flag, type, description }]) => {
+      const option = new Option(flag, `${description.charAt(0).toLowerCase()}${description.slice(1, -1)}`);
+      if (type.type === 'enum') option.choices(type.options);
+      if (type.type === 'number') option.argParser(type.format === 'safeint' ? wholeNumber : share);
+      return [name, option];
+    }),
+  );
+}
+
+/** The request fields that parsed flags set; undefined where a flag was not given. */
+function optionsFromFlags(flags: object): Partial<CreateRolloutInput> {
+  const given = new Map(Object.entries(flags));
+  return Object.fromEntries([...optionFlags()].map(([name, option]) => [name, given.get(option.attributeName())]));
 }

@@ -41,7 +41,7 @@ export function renderRollout(rollout: RolloutDetail, now: Date): string {
     ['Created', `${renderAge(rollout.created_at, now)} by ${rollout.created_by}`],
     ['Actions', rollout.legal_controls.length > 0 ? rollout.legal_controls.join(', ') : undefined],
   ]);
-  return text + reasonLines(rollout).join('') + forkNodesText(rollout.fork);
+  return text + reasonLines(rollout) + forkNodesText(rollout.fork);
 }
 
 /** A control plane of 0.1.0 sends no `fork`, and one of 0.2.0 no `readiness`. */

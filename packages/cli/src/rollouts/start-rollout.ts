@@ -3,15 +3,13 @@ import type { DowngradeView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { CommandIo } from '../command/command-io.ts';
 import { canAsk, confirm } from '../command/questions.ts';
+import type { ActionFlags } from '../command/subcommands.ts';
 import { CliError } from '../core/cli-error.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
 import { renderRollout } from './rollout-text.ts';
 
-export interface StartFlags {
-  readonly watch?: boolean;
-  readonly reason?: string;
-  readonly dryRun?: boolean;
+export interface StartFlags extends ActionFlags {
   readonly yes?: boolean;
 }
 
@@ -35,11 +33,10 @@ export async function confirmDowngrades(
 
 /** Starts a pending rollout, and watches it if `--watch` is set. */
 export async function startAndShow(io: CommandIo, id: string, flags: StartFlags): Promise<ExitCode | undefined> {
-  const api = await io.api();
   await confirmDowngrades(
     io,
     flags,
-    async () => (await api.get<RolloutDetail>(PATHS.rollout(id))).downgrades,
+    async () => (await io.api.get<RolloutDetail>(PATHS.rollout(id))).downgrades,
     `hoodctl rollout cancel ${id}`,
   );
   return startAt(io, PATHS.rolloutControl(id, 'start'), flags);
@@ -51,8 +48,7 @@ export async function startAt(
   path: string,
   { watch, reason, dryRun }: StartFlags,
 ): Promise<ExitCode | undefined> {
-  const api = await io.api();
-  const started = await api.post<RolloutDetail>(path, reason ? { reason } : {}, { dry_run: dryRun });
+  const started = await io.api.post<RolloutDetail>(path, reason ? { reason } : {}, { dry_run: dryRun });
   if (dryRun) {
     io.remark('start is allowed now; nothing was changed.');
     return undefined;

@@ -12,14 +12,14 @@ export interface ConnectionFlags {
  * Resolves the URL and key: flags override HOODCLOUD_URL and HOODCLOUD_API_KEY, which override what `login` stored.
  * @throws UsageError naming what is missing
  */
-export async function resolveConnection(
+export function resolveConnection(
   flags: ConnectionFlags,
   env: Readonly<Record<string, string | undefined>>,
-): Promise<Credentials> {
+): Credentials {
   const url = flags.url ?? env.HOODCLOUD_URL;
   const apiKey = flags.apiKey ?? env.HOODCLOUD_API_KEY;
   if (url && apiKey) return { url: normalUrl(url), apiKey };
-  const stored = await readCredentials(credentialsPath(env));
+  const stored = readCredentials(credentialsPath(env));
   const found = { url: url || stored?.url, apiKey: apiKey || stored?.apiKey };
   if (found.url && found.apiKey) return { url: normalUrl(found.url), apiKey: found.apiKey };
   const missing = found.url ? 'No API key is configured' : 'No control plane is configured';

@@ -16,19 +16,19 @@ it('keeps URL and key in a file that only its owner may read', async () => {
   const path = credentialsPath({ XDG_CONFIG_HOME: home });
   await writeCredentials(path, { url: 'http://one.test', apiKey: 'secret' });
   expect((await stat(path)).mode & 0o777).toBe(0o600);
-  expect(await readCredentials(path)).toEqual({ url: 'http://one.test', apiKey: 'secret' });
+  expect(readCredentials(path)).toEqual({ url: 'http://one.test', apiKey: 'secret' });
 });
 
 it('reads the file after an editor has added a byte order mark', async () => {
   const path = credentialsPath({ XDG_CONFIG_HOME: home });
   await writeFile(path, `\uFEFF${await readFile(path, 'utf8')}`);
-  expect(await readCredentials(path)).toEqual({ url: 'http://one.test', apiKey: 'secret' });
+  expect(readCredentials(path)).toEqual({ url: 'http://one.test', apiKey: 'secret' });
 });
 
-it('lets flags win over the environment, and the environment over the file', async () => {
+it('lets flags win over the environment, and the environment over the file', () => {
   const env = { XDG_CONFIG_HOME: home, HOODCLOUD_URL: 'http://two.test/' };
-  expect(await resolveConnection({}, env)).toEqual({ url: 'http://two.test', apiKey: 'secret' });
-  expect(await resolveConnection({ url: 'http://three.test', apiKey: 'other' }, env)).toEqual({
+  expect(resolveConnection({}, env)).toEqual({ url: 'http://two.test', apiKey: 'secret' });
+  expect(resolveConnection({ url: 'http://three.test', apiKey: 'other' }, env)).toEqual({
     url: 'http://three.test',
     apiKey: 'other',
   });
@@ -37,12 +37,11 @@ it('lets flags win over the environment, and the environment over the file', asy
 it('refuses a file that others may read', async () => {
   const path = credentialsPath({ XDG_CONFIG_HOME: home });
   await chmod(path, 0o644);
-  await expect(readCredentials(path)).rejects.toThrow('is readable by other users');
+  expect(() => readCredentials(path)).toThrow('is readable by other users');
 });
 
-it('says what to do when nobody has logged in', async () => {
-  await expect(resolveConnection({}, { XDG_CONFIG_HOME: join(home, 'none') })).rejects.toMatchObject({
-    exitCode: 2,
-    next: 'hoodctl login --url http://HOST:8080',
-  });
+it('says what to do when nobody has logged in', () => {
+  expect(() => resolveConnection({}, { XDG_CONFIG_HOME: join(home, 'none') })).toThrow(
+    expect.objectContaining({ exitCode: 2, next: 'hoodctl login --url http://HOST:8080' }),
+  );
 });

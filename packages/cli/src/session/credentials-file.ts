@@ -1,6 +1,7 @@
-import { mkdir, open, rename, stat } from 'node:fs/promises';
+import { readFileSync, statSync } from 'node:fs';
+import { mkdir, open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
+import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { CliError } from '../core/cli-error.ts';
 
 /** What `hoodctl login` stores. */
@@ -13,16 +14,13 @@ export interface Credentials {
  * Reads the file; null when there is none.
  * @throws CliError when others may read it, since it holds a key, or when it isn't what `login` writes
  */
-export async function readCredentials(path: string): Promise<Credentials | null> {
-  const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
+export function readCredentials(path: string): Credentials | null {
+  const found = statSync(path, { throwIfNoEntry: false });
   if (!found) return null;
   if ((found.mode & 0o077) !== 0) {
     throw new CliError(`${path} contains an API key and is readable by other users.`, { next: `chmod 600 ${path}` });
   }
-  const { url, api_key: apiKey } = parse(path, await readTextFile(path));
+  const { url, api_key: apiKey } = parse(path, decodeText(readFileSync(path)));
   if (typeof url === 'string' && typeof apiKey === 'string') return { url, apiKey };
   throw new CliError(`${path} has no url and api_key.`, { next: 'hoodctl login --url URL' });
 }

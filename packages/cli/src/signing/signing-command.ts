@@ -23,9 +23,8 @@ export function addSigningCommand(program: Command, act: Act): void {
 }
 
 async function show(io: CommandIo, _: readonly string[], { chain, name }: SigningFlags): Promise<void> {
-  const api = await io.api();
   const read = (cursor: string | null): Promise<ValidatorPage> =>
-    api.get(PATHS.validators, { chain_profile_id: chain, name, cursor, limit: 500 });
+    io.api.get(PATHS.validators, { chain_profile_id: chain, name, cursor, limit: 500 });
   let page = await read(null);
   const items = [...page.items];
   while (page.next_cursor !== null) {

@@ -3,7 +3,7 @@ import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { pairs } from '../command/pairs-option.ts';
+import { pairs } from '../command/option-values.ts';
 import { confirm } from '../command/questions.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { findUpgrade, UPGRADE_ARGUMENT } from './find-upgrade.ts';
@@ -36,10 +36,9 @@ export function addAcceptHashCommand(upcoming: Command, act: Act): void {
 }
 
 async function acceptHash(io: CommandIo, [given = '']: readonly string[], flags: AcceptFlags): Promise<ExitCode> {
-  const api = await io.api();
-  const { id } = await findUpgrade(api, given);
+  const { id } = await findUpgrade(io.api, given);
   const send = (checksums: AcceptFlags['checksum'], dry_run?: boolean) =>
-    api.post<UpcomingUpgradeView>(
+    io.api.post<UpcomingUpgradeView>(
       PATHS.upcomingAcceptHash(id),
       { checksums, reason: flags.reason },
       { dry_run },

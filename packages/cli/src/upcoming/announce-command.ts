@@ -3,8 +3,7 @@ import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { ANNOUNCEMENT_STATUSES } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { type Command, Option } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { wholeNumber } from '../command/number-options.ts';
-import { pairs } from '../command/pairs-option.ts';
+import { pairs, wholeNumber } from '../command/option-values.ts';
 import { UsageError } from '../core/cli-error.ts';
 import type { UploadedBuilds } from '../uploads/local-builds.ts';
 import { showUpgrade } from './show-upgrade.ts';
@@ -93,10 +92,7 @@ async function announce(io: CommandIo, [chain = '', version]: readonly string[],
     link,
     reason,
   };
-  showUpgrade(
-    io,
-    await (await io.api()).put<UpcomingUpgradeView>(PATHS.announcement(chain, key), body, { dry_run: dryRun }),
-  );
+  showUpgrade(io, await io.api.put<UpcomingUpgradeView>(PATHS.announcement(chain, key), body, { dry_run: dryRun }));
   if (dryRun) io.remark('Dry run: nothing was changed.');
 }
 

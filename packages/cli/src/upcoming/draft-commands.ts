@@ -62,8 +62,7 @@ async function change(
   { reason, dryRun }: ChangeFlags,
   body: AdoptDraftRequest = {},
 ): Promise<void> {
-  const api = await io.api();
-  const path = PATHS.upcomingControl((await findUpgrade(api, given)).id, control);
-  showUpgrade(io, await api.post<UpcomingUpgradeView>(path, { ...body, reason }, { dry_run: dryRun }));
+  const path = PATHS.upcomingControl((await findUpgrade(io.api, given)).id, control);
+  showUpgrade(io, await io.api.post<UpcomingUpgradeView>(path, { ...body, reason }, { dry_run: dryRun }));
   if (dryRun) io.remark('Dry run: nothing was changed.');
 }

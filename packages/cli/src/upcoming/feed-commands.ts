@@ -24,17 +24,16 @@ export function addFeedCommands(upcoming: Command, act: Act): void {
 }
 
 async function feed(io: CommandIo, _: readonly string[], { chain }: FeedFlags): Promise<void> {
-  const calendar = await (await io.api()).text(PATHS.calendarFeed, { chain_profile_id: chain });
+  const calendar = await io.api.text(PATHS.calendarFeed, { chain_profile_id: chain });
   // Text output ends its lines with LF, and iCalendar requires CRLF.
   if (io.format === 'table') io.context.out.write(printable(calendar).replaceAll('\n', '\r\n'));
   else io.answer({ calendar }, () => '');
 }
 
 async function subscribe(io: CommandIo, [name = '']: readonly string[], { chain }: FeedFlags): Promise<void> {
-  const api = await io.api();
   const body: CreateApiKeyInput = { name, scopes: ['calendar'] };
-  const { id, secret } = await api.post<CreatedApiKey>(PATHS.apiKeys, body);
-  const url = api.urlOf(PATHS.calendarFeed, { chain_profile_id: chain, key: secret });
+  const { id, secret } = await io.api.post<CreatedApiKey>(PATHS.apiKeys, body);
+  const url = io.api.urlOf(PATHS.calendarFeed, { chain_profile_id: chain, key: secret });
   io.answerVerbatim({ id, name, url }, () => `${url}\n`);
   io.remark(`The URL is shown only once. To revoke it: hoodctl api-key revoke ${id}`);
 }

@@ -2,8 +2,8 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
-import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
+import { allPages } from '../api/api-client.ts';
 import { UUID } from '../api/resolve-id.ts';
 import { CliError } from '../core/cli-error.ts';
 

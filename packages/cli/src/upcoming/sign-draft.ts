@@ -9,7 +9,7 @@ import type { DraftManifestRequest, DraftManifestView } from '@hoodcloud/contrac
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { type Command, Option } from 'commander';
 import type { CommandIo } from '../command/command-io.ts';
-import { wholeNumber } from '../command/number-options.ts';
+import { wholeNumber } from '../command/option-values.ts';
 import { confirm } from '../command/questions.ts';
 import { CliError } from '../core/cli-error.ts';
 import { writeNewFile } from '../imports/finish-import.ts';
@@ -38,7 +38,7 @@ export function manifestChoices(flags: ManifestFlags): DraftManifestRequest {
 }
 
 async function readDraft(io: CommandIo, given: string, flags: ManifestFlags) {
-  const api = await io.api();
+  const { api } = io;
   const upgrade = await findUpgrade(api, given);
   const manifest = await api.post<DraftManifestView>(
     PATHS.upcomingControl(upgrade.id, 'manifest'),

@@ -4,9 +4,9 @@ import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contract
 import { isPrepared } from '@hoodcloud/contracts/http/upcoming-readiness';
 import { UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { type Command, Option } from 'commander';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
-import { duration } from '../command/duration-option.ts';
+import { duration } from '../command/option-values.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { addAcceptHashCommand } from './accept-hash-command.ts';
 import { addAnnounceCommand } from './announce-command.ts';
@@ -52,7 +52,7 @@ export function addUpcomingCommands(program: Command, act: Act): void {
     .command('show')
     .argument(...UPGRADE_ARGUMENT)
     .description('show an upgrade with its sources, draft and what is missing')
-    .action(act(async (io, [given = '']) => showUpgrade(io, await findUpgrade(await io.api(), given))));
+    .action(act(async (io, [given = '']) => showUpgrade(io, await findUpgrade(io.api, given))));
   upcoming
     .command('sources')
     .description('show whether each source of upgrades works')
@@ -69,9 +69,8 @@ async function list(
   _: readonly string[],
   { chain, state, within, check }: ListFlags,
 ): Promise<ExitCode> {
-  const api = await io.api();
   const now = io.context.now();
-  const all = await allPages<UpcomingUpgradeView>(api, PATHS.upcoming, { chain_profile_id: chain, state });
+  const all = await allPages<UpcomingUpgradeView>(io.api, PATHS.upcoming, { chain_profile_id: chain, state });
   const items = all.filter(
     ({ expected_at: at }) => within === undefined || (at !== null && Date.parse(at) - now.getTime() <= within),
   );
@@ -107,5 +106,5 @@ async function sources(io: CommandIo, _: readonly string[], { check }: { check?:
 }
 
 async function readSources(io: CommandIo): Promise<UpgradeSourceView[]> {
-  return (await (await io.api()).get<{ items: UpgradeSourceView[] }>(PATHS.upgradeSources)).items;
+  return (await io.api.get<{ items: UpgradeSourceView[] }>(PATHS.upgradeSources)).items;
 }

@@ -2,7 +2,7 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { forkOfRelease, type KnownFork, knownForkText } from '@hoodcloud/domain/fork/known-fork';
 import { oneLine } from '@hoodcloud/domain/text/printable';
-import { allPages } from '../api/all-pages.ts';
+import { allPages } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
 import { confirm } from '../command/questions.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';

@@ -35,7 +35,7 @@ export async function runUpgrade(
   if (typed === 'latest' && (flags.releaseUrl || flags.image || flags.file)) {
     throw new UsageError('With --url, --file or --image, name the version that it contains instead of "latest".');
   }
-  const api = await io.api();
+  const { api } = io;
   const target = await findTarget(io, api, chain, flags);
   const access = releaseAccess(io, target.settings.releases, flags);
   try {

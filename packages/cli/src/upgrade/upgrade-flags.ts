@@ -1,8 +1,7 @@
 import { RELEASE_LAYOUTS, type ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 import { MIGRATION_TYPES, type MigrationType } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { duration } from '../command/duration-option.ts';
-import { wholeNumber } from '../command/number-options.ts';
+import { duration, wholeNumber } from '../command/option-values.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { type RequestFlags, withRolloutOptions } from '../rollouts/rollout-request.ts';
 

@@ -7,9 +7,8 @@ import { inUpgradeOrder } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { ArtifactTaker } from '@hoodcloud/domain/release/artifact-kind';
 import { versionKey } from '@hoodcloud/domain/release/find/version-scheme';
-
-import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
+import { allPages } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { choose } from '../command/questions.ts';

@@ -45,7 +45,7 @@ async function add(io: CommandIo, [chain = '', path = '']: readonly string[], { 
 }
 
 async function allUploads(io: CommandIo): Promise<UploadView[]> {
-  return (await (await io.api()).get<{ items: UploadView[] }>(PATHS.uploads)).items;
+  return (await io.api.get<{ items: UploadView[] }>(PATHS.uploads)).items;
 }
 
 async function list(io: CommandIo): Promise<void> {
@@ -71,6 +71,6 @@ async function remove(io: CommandIo, [given = '']: readonly string[], { reason }
     const what = upload ? `More than one upload begins with "${given}".` : `There is no upload "${given}".`;
     throw new CliError(what, { next: 'hoodctl upload list' });
   }
-  const removed = await (await io.api()).delete<UploadView>(PATHS.upload(bareSha256(upload.checksum)), { reason });
+  const removed = await io.api.delete<UploadView>(PATHS.upload(bareSha256(upload.checksum)), { reason });
   io.answer(removed, ({ name }) => `Deleted ${name}.\n`);
 }

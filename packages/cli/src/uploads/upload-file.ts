@@ -63,9 +63,8 @@ export async function uploadFile(
   { chain, reason }: UploadOptions,
 ): Promise<UploadView> {
   const { path, name, size, url } = file;
-  const api = await io.api();
   const sha256 = bareSha256(file.checksum);
-  const known = await api.get<UploadView>(PATHS.upload(sha256)).catch((error: unknown) => {
+  const known = await io.api.get<UploadView>(PATHS.upload(sha256)).catch((error: unknown) => {
     if (error instanceof ApiError && error.status === 404) return null;
     throw error;
   });
@@ -77,7 +76,7 @@ export async function uploadFile(
   io.remark(`Uploading ${path} (${sizeText(size)})`);
   const content = { [Symbol.asyncIterator]: () => createReadStream(path)[Symbol.asyncIterator]() };
   try {
-    return await api.putFile<UploadView>(PATHS.chainUpload(chain, sha256, name), { content, size }, { reason });
+    return await io.api.putFile<UploadView>(PATHS.chainUpload(chain, sha256, name), { content, size }, { reason });
   } catch (error) {
     if (!(error instanceof ApiError && error.status === 413 && error.code !== 'file_too_large')) throw error;
     throw new UsageError(`A proxy in front of the control plane refused ${path} as too large.`, {

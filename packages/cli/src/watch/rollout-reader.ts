@@ -4,8 +4,8 @@ import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-vie
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
-import { allPages } from '../api/all-pages.ts';
 import type { ApiClient } from '../api/api-client.ts';
+import { allPages } from '../api/api-client.ts';
 import { validatorsOfRollout } from '../signing/signing-command.ts';
 
 export interface SeenRollout {

@@ -3,12 +3,11 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeLogs, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
-import type { ApiClient } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
-import { followEvents } from './follow-events.ts';
+import { followEvents } from './print-events.ts';
 import { afterCheckText, costText, outcomeOf, type WatchEnd } from './rollout-outcome.ts';
 import { RolloutReader, type SeenRollout } from './rollout-reader.ts';
 import { LinesView, ObjectsView, type RolloutWatchView } from './rollout-views.ts';
@@ -30,11 +29,10 @@ export async function watchRollout(
   timeoutMs?: number,
   since?: EventView,
 ): Promise<ExitCode> {
-  return new RolloutWatch(await io.api(), io, id, since).run(timeoutMs);
+  return new RolloutWatch(io, id, since).run(timeoutMs);
 }
 
 class RolloutWatch {
-  readonly #api: ApiClient;
   readonly #io: CommandIo;
   readonly #id: string;
   readonly #since: EventView | undefined;
@@ -43,12 +41,11 @@ class RolloutWatch {
   readonly #leaving = new AbortController();
   readonly #logsShown = new Set<string>();
 
-  constructor(api: ApiClient, io: CommandIo, id: string, since: EventView | undefined) {
+  constructor(io: CommandIo, id: string, since: EventView | undefined) {
     this.#since = since;
-    this.#api = api;
     this.#io = io;
     this.#id = id;
-    this.#reader = new RolloutReader(api, id);
+    this.#reader = new RolloutReader(io.api, id);
   }
 
   async run(timeoutMs: number | undefined): Promise<ExitCode> {
@@ -131,13 +128,13 @@ class RolloutWatch {
       const isOld = this.#since && node.ended_at && node.ended_at <= this.#since.occurred_at;
       if (isOld || this.#logsShown.has(attempt)) continue;
       this.#logsShown.add(attempt);
-      const logs = await this.#api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(this.#id, node.node_id));
+      const logs = await this.#io.api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(this.#id, node.node_id));
       if (logs.lines.length > 0) view.logs(logs);
     }
   }
 
   async #showEvents(view: RolloutWatchView, signal: AbortSignal): Promise<void> {
-    for await (const event of followEvents(this.#api, PATHS.rolloutEvents(this.#id), signal)) {
+    for await (const event of followEvents(this.#io.api, PATHS.rolloutEvents(this.#id), signal)) {
       if (event.node_id !== null) this.#reader.changed(event.node_id);
       if (!SHOWN_OTHERWISE.has(event.kind) && event.seq > (this.#since?.seq ?? -1)) view.event(event);
     }

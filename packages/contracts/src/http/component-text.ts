@@ -96,3 +96,8 @@ export function readingText(
 export function agentVersionText(node: Pick<NodeView, 'agent_version' | 'agent_outdated'>): string | null {
   return node.agent_version ? `${node.agent_version}${node.agent_outdated ? ' (outdated)' : ''}` : null;
 }
+
+/** `geth v1.14.0, lighthouse unknown` */
+export function nodeVersionsText(node: NodeView): string {
+  return node.components.map((part) => `${part.binary_name} ${part.binary_version ?? 'unknown'}`).join(', ');
+}

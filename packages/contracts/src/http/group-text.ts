@@ -27,3 +27,10 @@ export function orderFact({ host_by_host, gate_timeout_ms }: RolloutGroupView): 
   if (host_by_host) return ['Order', HOST_BY_HOST_TEXT];
   return ['Gate', `the next component waits up to ${renderDuration(gate_timeout_ms)} for healthy nodes`];
 }
+
+/** `geth v1.14.0, lighthouse v5.2.0` */
+export function desiredVersionsText(group: { readonly desired_versions: Readonly<Record<string, string>> }): string {
+  return Object.entries(group.desired_versions)
+    .map((pair) => pair.join(' '))
+    .join(', ');
+}

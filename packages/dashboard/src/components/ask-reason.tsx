@@ -24,7 +24,7 @@ interface Dialog {
   readonly title: string;
   readonly consequence: string;
   readonly button: string;
-  readonly grave: boolean;
+  readonly grave?: boolean;
   /** A plan to review first. Its own inputs add answers. */
   readonly details?: (answering: Answering) => ReactNode;
   /** Inputs to show above the reason. */
@@ -38,8 +38,8 @@ interface Post {
   readonly path: string;
   /** Request fields other than the reason; a function if they depend on the inputs. */
   readonly body?: Body | ((answers: Answers) => Body);
-  /** The version the user saw when the dialog opened; null sends the request unconditionally. */
-  readonly seen: Seen | null;
+  /** The version the user saw when the dialog opened. Without it, the request is unconditional. */
+  readonly seen?: Seen | null;
 }
 
 interface Custom {

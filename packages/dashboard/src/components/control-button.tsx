@@ -1,9 +1,11 @@
 import type { Scope } from '@hoodcloud/contracts/http/scopes';
 import { Button } from '@mantine/core';
+import { createContext, type ReactNode, use, useState } from 'react';
 import { useLive } from '../live/live.tsx';
 import { useMay } from '../session/identity.tsx';
-import type { Question } from './ask-reason.tsx';
-import { useAsk } from './controls.tsx';
+import { AskReason, type Question } from './ask-reason.tsx';
+
+const ControlsContext = createContext<((question: Question) => void) | null>(null);
 
 /** Opens the confirmation dialog for an action. Disabled while disconnected or if the user lacks the scope. */
 export function ControlButton({
@@ -40,5 +42,23 @@ export function ControlButton({
     >
       {label}
     </Button>
+  );
+}
+
+/** Returns a function that opens the confirmation dialog. @throws outside `Orders` */
+export function useAsk(): (question: Question) => void {
+  const ask = use(ControlsContext);
+  if (ask === null) throw new Error('useAsk must be used inside Orders');
+  return ask;
+}
+
+/** Hosts the single confirmation dialog, so that it stays open when the row that opened it disappears. */
+export function Controls({ children }: { readonly children: ReactNode }) {
+  const [question, setQuestion] = useState<Question | null>(null);
+  return (
+    <ControlsContext value={setQuestion}>
+      {children}
+      <AskReason question={question} onClose={() => setQuestion(null)} />
+    </ControlsContext>
   );
 }

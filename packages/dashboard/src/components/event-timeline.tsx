@@ -1,9 +1,8 @@
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { happeningText, reasonText } from '@hoodcloud/contracts/http/event-text';
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
-import { Anchor, Text } from '@mantine/core';
-import { Link } from 'react-router';
+import { Text } from '@mantine/core';
 import { localClock, localTime } from '../api/local-time.ts';
+import { linkTo } from './page-link.tsx';
 
 /** Events, newest first: local time, subject, what happened, reason and actor. */
 export function EventTimeline({ page }: { readonly page: EventPage }) {
@@ -28,11 +27,7 @@ function Entry({ event }: { readonly event: EventView }) {
       </time>
       <div>
         {severity !== 'info' && <strong>{severity}: </strong>}
-        {nodeId !== null && (
-          <Anchor component={Link} to={pathOf('node', nodeId)} inherit underline="always">
-            {nodeName ?? nodeId}
-          </Anchor>
-        )}
+        {nodeId !== null && linkTo('node', nodeId, nodeName ?? nodeId)}
         {nodeId !== null && ' '}
         {happeningText(event)}
         {why !== null && <div>{why}</div>}

@@ -16,3 +16,8 @@ export function Facts({ of }: { readonly of: readonly (readonly [string, ReactNo
     </dl>
   );
 }
+
+/** An id, a path or a checksum. */
+export function mono(text: string): ReactNode {
+  return <span className="mono">{text}</span>;
+}

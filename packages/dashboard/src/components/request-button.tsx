@@ -1,5 +1,6 @@
 import type { Scope } from '@hoodcloud/contracts/http/scopes';
-import { Button, Group, Text } from '@mantine/core';
+import { Alert, Button, Group, Text } from '@mantine/core';
+import { ApiError } from '../api/api-client.ts';
 import { useLive } from '../live/live.tsx';
 import { useIdentity, useMay } from '../session/identity.tsx';
 
@@ -33,5 +34,19 @@ export function RequestButton({
       </Button>
       {known && !may && <Text size="sm">Requires the {scope} scope.</Text>}
     </Group>
+  );
+}
+
+/** Why a form's request failed, with the error of each field. Shows nothing without an error. */
+export function RequestError({ error }: { readonly error: Error | null }) {
+  if (error === null) return null;
+  const fields = error instanceof ApiError ? error.errors : [];
+  return (
+    <Alert color="red" variant="outline" role="alert" title="Request failed">
+      {error.message}
+      {fields.map(({ field, message }) => (
+        <div key={`${field} ${message}`}>{field === '' ? message : `${field.replace(/^body\./, '')}: ${message}`}</div>
+      ))}
+    </Alert>
   );
 }

@@ -13,9 +13,7 @@ export function ApproveNodeButton({ id, name }: { readonly id: string; readonly 
         title: `Approve ${name}`,
         consequence: 'Its agent can connect, and rollouts of its chain will include it. A new chain gets its profile.',
         button: 'Approve',
-        grave: false,
         path: PATHS.nodeControl(id, 'approve'),
-        seen: null,
       })}
     />
   );

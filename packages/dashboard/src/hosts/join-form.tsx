@@ -3,8 +3,7 @@ import type { CreatedEnrollmentToken, CreateEnrollmentTokenInput } from '@hoodcl
 import { Checkbox, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
-import { RequestButton } from '../components/request-button.tsx';
-import { RequestError } from '../components/request-error.tsx';
+import { RequestButton, RequestError } from '../components/request-button.tsx';
 import { useSession } from '../session/session.tsx';
 
 /** Creates an enrollment token, and with it the command that a host runs. */

@@ -1,13 +1,15 @@
 import type { EventPage, EventView } from '@hoodcloud/contracts/http/events';
 import { type QueryClient, useQueryClient } from '@tanstack/react-query';
 import { createContext, type ReactNode, use, useEffect, useMemo, useRef, useState } from 'react';
+import { ApiError } from '../api/api-client.ts';
 import { useSession } from '../session/session.tsx';
-import { catchUp } from './catch-up.ts';
 import { followEvents, type LiveState } from './event-feed.ts';
 import { Pace } from './pace.ts';
 import { TOPICS } from './queries.ts';
 import { isLongList, staleQueries } from './stale-queries.ts';
 import { withNewEvents } from './timelines.ts';
+
+const TRY_AGAIN_MS = 1000;
 
 /** Timelines are redrawn at most once per interval, however many events arrive. */
 const DRAW_MS = 100;
@@ -127,4 +129,31 @@ class EventListeners {
     const predicate = ({ state }: { state: { data: unknown } }) => !isLongList(state.data);
     await Promise.all(keys.map((queryKey) => this.#client.invalidateQueries({ queryKey, predicate })));
   }
+}
+
+/**
+ * After a reconnect, drops inactive queries and refetches the active ones until all have a response. The page counts as
+ * live only after that, so stale data is never presented as current.
+ * @returns false if `signal` aborted it
+ */
+async function catchUp(client: QueryClient, signal: AbortSignal): Promise<boolean> {
+  client.removeQueries({ type: 'inactive' });
+  while (!signal.aborted) {
+    await client.invalidateQueries();
+    if (!signal.aborted && isAnswered(client)) return true;
+    await new Promise((resolve) => setTimeout(resolve, TRY_AGAIN_MS));
+  }
+  return false;
+}
+
+/** A 4xx counts as a response, because the resource may have been deleted. */
+function isAnswered(client: QueryClient): boolean {
+  const shown = client.getQueryCache().findAll({ type: 'active' });
+  return shown.every(
+    ({ state: { error } }) => error === null || (error instanceof ApiError && isRefusal(error.status)),
+  );
+}
+
+function isRefusal(status: number): boolean {
+  return status >= 400 && status < 500;
 }

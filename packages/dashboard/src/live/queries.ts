@@ -19,12 +19,14 @@ import type {
   RolloutGroupStatusView,
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
+import type { RolloutMetrics, RolloutTimeline, RolloutTimelineQuery } from '@hoodcloud/contracts/http/rollout-history';
 import type {
   RolloutBatchesView,
   RolloutNodeListQuery,
   RolloutNodeLogs,
   RolloutNodeView,
 } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { SavedPlanDetail, SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { reportsSigning } from '@hoodcloud/contracts/http/signing-text';
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
@@ -76,7 +78,12 @@ export const TOPICS = {
   group: 'group',
 } as const;
 
-function useOne<Answer>(key: readonly string[], path: string, query: Query = {}, refetchInterval = ASK_AGAIN_MS) {
+export function useOne<Answer>(
+  key: readonly string[],
+  path: string,
+  query: Query = {},
+  refetchInterval = ASK_AGAIN_MS,
+) {
   const { api } = useSession();
   return useQuery({
     queryKey: [...key, query],
@@ -134,14 +141,8 @@ export const usePolicies = () => usePages<PolicyView>([TOPICS.policies], PATHS.p
 export const useGroups = () => usePages<RolloutGroupView>([TOPICS.groups], PATHS.groups, {});
 export const useGroup = (id: string) => useOne<RolloutGroupDetail>([TOPICS.group, id], PATHS.group(id));
 /** @param isStaging staging results cause no events, so they are polled */
-export function useGroupStatus(id: string, isStaging: boolean) {
-  const { api } = useSession();
-  return useQuery({
-    queryKey: [TOPICS.group, id, 'status'],
-    queryFn: ({ signal }) => api.get<RolloutGroupStatusView>(PATHS.groupStatus(id), {}, signal),
-    refetchInterval: isStaging ? 2_000 : ASK_AGAIN_MS,
-  });
-}
+export const useGroupStatus = (id: string, isStaging: boolean): UseQueryResult<RolloutGroupStatusView> =>
+  useOne([TOPICS.group, id, 'status'], PATHS.groupStatus(id), {}, isStaging ? 2_000 : ASK_AGAIN_MS);
 export const useNewestRolloutEvents = (id: string) =>
   useOne<EventPage>([TOPICS.events, id], PATHS.rolloutEvents(id), { newest: true, limit: TIMELINE_LENGTH });
 export const useNewestNodeEvents = (id: string) =>
@@ -179,14 +180,7 @@ export const useNodeLogs = (id: string): UseQueryResult<NodeLogs> =>
   useOne<NodeLogs>(['node-logs', id], PATHS.nodeLogs(id));
 
 /** Also polled, because heights and heartbeats change without an event. */
-export function useOverview() {
-  const { api } = useSession();
-  return useQuery({
-    queryKey: [TOPICS.overview],
-    queryFn: ({ signal }) => api.get<Overview>(PATHS.overview, {}, signal),
-    refetchInterval: 10_000,
-  });
-}
+export const useOverview = (): UseQueryResult<Overview> => useOne([TOPICS.overview], PATHS.overview, {}, 10_000);
 
 /** A node's row in the latest rollout of its chain; null if it is not part of that rollout. */
 export function useNewestRowOf(node: NodeView) {
@@ -204,3 +198,32 @@ export function useNewestRowOf(node: NodeView) {
     },
   });
 }
+
+export const useSavedPlans = (): UseQueryResult<Page<SavedPlanView>> =>
+  useOne([TOPICS.plans], PATHS.savedPlans, { limit: 200 });
+export const useSavedPlan = (id: string): UseQueryResult<SavedPlanDetail> =>
+  useOne([TOPICS.plans, id], PATHS.savedPlan(id));
+
+/** The manifests of a chain. Nothing is fetched until a chain is chosen. */
+export function useManifestChoice(chain: string | null) {
+  const { api } = useSession();
+  return useQuery({
+    queryKey: [TOPICS.chains, chain ?? '', 'manifests'],
+    queryFn: ({ signal }) => api.get<{ items: ManifestView[] }>(PATHS.chainManifests(chain ?? ''), {}, signal),
+    enabled: chain !== null,
+  });
+}
+
+/** Its key is below that of the batches, so the same events refresh it. */
+export function useRolloutTimeline(id: string, query: RolloutTimelineQuery) {
+  const { api } = useSession();
+  return useQuery({
+    queryKey: [TOPICS.batches, id, 'timeline', query],
+    queryFn: ({ signal }) => api.get<RolloutTimeline>(PATHS.rolloutTimeline(id), query, signal),
+    placeholderData: keepPreviousData,
+  });
+}
+
+/** Refreshed only periodically: heartbeats cause no events, and a large rollout has many that change no chart. */
+export const useRolloutMetrics = (id: string): UseQueryResult<RolloutMetrics> =>
+  useOne(['rollout-metrics', id], PATHS.rolloutMetrics(id));

@@ -1,7 +1,7 @@
 import { checkpointText, componentProblems, processText } from '@hoodcloud/contracts/http/component-text';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import { Text } from '@mantine/core';
-import { Facts } from '../components/facts.tsx';
+import { Facts, mono } from '../components/facts.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 
 type Component = NodeView['components'][number];
@@ -31,7 +31,7 @@ export function NodeComponents({ node: { components, online } }: { readonly node
         ],
         ['Restarts', part.restarts],
         ['Reported version', part.reported_version],
-        ['Running', part.running_checksum && <Hash key="running" of={part.running_checksum} />],
+        ['Running', part.running_checksum && mono(part.running_checksum)],
         ['Installed', installedText(part)],
         ['Checkpoint', checkpointText(part)],
         ['Configs', part.configs.length > 0 && <Configs key="configs" of={part.configs} />],
@@ -43,15 +43,7 @@ export function NodeComponents({ node: { components, online } }: { readonly node
 function installedText({ installed_checksum: installed, running_checksum: running }: Component) {
   if (installed === null) return null;
   if (installed === running) return 'same as running';
-  return (
-    <>
-      differs from running: <Hash of={installed} />
-    </>
-  );
-}
-
-function Hash({ of }: { readonly of: string }) {
-  return <span className="mono">{of}</span>;
+  return <>differs from running: {mono(installed)}</>;
 }
 
 function Configs({ of }: { readonly of: Component['configs'] }) {

@@ -29,11 +29,9 @@ export function HoldButton({
     consequence:
       'No rollout starts on this node until the hold expires or is released. An upgrade in progress finishes.',
     button: 'Hold',
-    grave: false,
     fields: [{ name: 'seconds', label: 'Duration', choices: DURATIONS, initial: '86400' }],
     path: PATHS.nodeControl(id, 'hold'),
     body: ({ seconds }) => ({ expires_in_seconds: Number(seconds) }),
-    seen: null,
   });
   return <ControlButton label="Hold" ariaLabel={`Hold ${name}`} question={question} small={small} />;
 }
@@ -69,7 +67,6 @@ function pin(node: NodeView): Question {
     title: `Pin a component of ${node.name}`,
     consequence: 'Rollouts of any other version skip this node.',
     button: 'Pin',
-    grave: false,
     fields: [
       componentField(node),
       { name: 'version', label: 'Version', description: 'Default: the one that it runs', optional: true },
@@ -81,7 +78,6 @@ function pin(node: NodeView): Question {
       ...(version?.trim() && { version: version.trim() }),
       ...(seconds && { expires_in_seconds: Number(seconds) }),
     }),
-    seen: null,
   };
 }
 
@@ -90,7 +86,6 @@ function naming(node: NodeView): Question {
     title: `Set a version of ${node.name}`,
     consequence: 'Records which version the running binary is. Nothing changes on the host.',
     button: 'Set version',
-    grave: false,
     fields: [componentField(node), { name: 'version', label: 'Version', placeholder: 'v1.2.3' }],
     send: (api, { binary = '', version = '' }, reason) =>
       api.post(PATHS.nodeVersion(node.id, binary), { version: version.trim(), reason }),
@@ -98,38 +93,30 @@ function naming(node: NodeView): Question {
 }
 
 function release({ id, name }: NodeView): Question {
-  const consequence = 'Its hold and all its pins are removed. A rollout that waits for the node continues.';
   return {
     title: `Release ${name}`,
-    consequence,
+    consequence: 'Its hold and all its pins are removed. A rollout that waits for the node continues.',
     button: 'Release',
-    grave: false,
     path: PATHS.nodeControl(id, 'release'),
-    seen: null,
   };
 }
 
 function approval({ id, name }: NodeView): Question {
-  const consequence = 'The node joins the fleet, and rollouts may upgrade it.';
   return {
     title: `Approve ${name}`,
-    consequence,
+    consequence: 'The node joins the fleet, and rollouts may upgrade it.',
     button: 'Approve',
-    grave: false,
     path: PATHS.nodeControl(id, 'approve'),
-    seen: null,
   };
 }
 
 function removal({ id, name }: NodeView): Question {
-  const consequence =
-    'Its agent can no longer connect, and no rollout changes it. The node keeps running on its host. This cannot be undone.';
   return {
     title: `Remove ${name}`,
-    consequence,
+    consequence:
+      'Its agent can no longer connect, and no rollout changes it. The node keeps running on its host. This cannot be undone.',
     button: 'Remove',
     grave: true,
     path: PATHS.nodeControl(id, 'remove'),
-    seen: null,
   };
 }

@@ -1,6 +1,8 @@
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { NodeUpgradeView } from '@hoodcloud/contracts/http/nodes';
 import { missedText } from '@hoodcloud/contracts/http/signing-text';
+import { downtimeText } from '@hoodcloud/contracts/http/timeline-text';
+import { attemptStatusText } from '@hoodcloud/contracts/http/view-text';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor, Button, Text } from '@mantine/core';
 import { useState } from 'react';
@@ -36,6 +38,7 @@ export function NodeUpgrades({ nodeId }: { readonly nodeId: string }) {
 
 function Upgrade({ nodeId, one }: { readonly nodeId: string; readonly one: NodeUpgradeView }) {
   const { binary_name, from_version, to_version, direction, duration_ms, downtime_ms } = one;
+  const status = attemptStatusText({ status: one.status, upgrade_phase: one.phase, status_reason: one.reason });
   return (
     <li className="card manifest">
       <Anchor component={Link} to={pathOf('rollout', one.rollout_id)}>
@@ -44,12 +47,12 @@ function Upgrade({ nodeId, one }: { readonly nodeId: string; readonly one: NodeU
       </Anchor>
       <Facts
         of={[
-          ['Status', <StatusMark key="status" status={one.status} />],
+          ['Status', <StatusMark key="status" status={one.status} text={status} />],
           ['Phase', one.phase],
           ['Reason', one.error_message ?? one.reason?.sentence],
           ['Started', one.started_at && <Ago key="began" at={one.started_at} />],
           ['Duration', duration_ms !== null && renderDuration(duration_ms)],
-          ['Downtime', downtime_ms !== null && renderDuration(downtime_ms)],
+          ['Downtime', downtime_ms !== null && downtimeText(downtime_ms)],
           ['Missed', missedText(one.missed)],
           ['Attempts', one.attempts > 1 && one.attempts],
         ]}

@@ -2,6 +2,7 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
+import type { AnnounceRequest } from '@hoodcloud/contracts/http/upcoming-requests';
 import { NativeSelect, SimpleGrid, Stack, Text, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
@@ -9,11 +10,12 @@ import { useNavigate } from 'react-router';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
-import { RequestButton } from '../components/request-button.tsx';
-import { RequestError } from '../components/request-error.tsx';
+import { RequestButton, RequestError } from '../components/request-button.tsx';
 import { useChains } from '../live/queries.ts';
 import { useSession } from '../session/session.tsx';
-import { type AnnounceForm, keyOf, requestOf } from '../upcoming/announce-form.ts';
+
+/** The form's values as typed, by the name of each input. */
+export type AnnounceForm = (name: string) => string;
 
 const COLUMNS = { base: 1, sm: 2 };
 
@@ -90,4 +92,28 @@ function Form({ chains }: { readonly chains: readonly ChainView[] }) {
       </Stack>
     </form>
   );
+}
+
+/** The key of the announcement, so that announcing the same upgrade again replaces it. */
+function keyOf(typed: AnnounceForm): string {
+  const name = [typed('binary_name'), typed('plan') || typed('version')].filter(Boolean).join('-');
+  return (
+    name
+      .replaceAll(/[^A-Za-z0-9._+-]+/g, '-')
+      .replace(/^[^A-Za-z0-9]+/, '')
+      .slice(0, 100) || 'upgrade'
+  );
+}
+
+/** The request without what was left empty. The server validates it and names the field. */
+function requestOf(typed: AnnounceForm): Partial<AnnounceRequest> {
+  const text = ['binary_name', 'version', 'plan', 'title', 'notes', 'link'].filter((name) => typed(name) !== '');
+  const [url, checksum, member] = [typed('url'), typed('checksum').toLowerCase(), typed('member')];
+  const file = { url, checksum: checksum.replace(/^(?:sha256:)?/, 'sha256:'), ...(member && { member }) };
+  return {
+    ...Object.fromEntries(text.map((name) => [name, typed(name)])),
+    ...(typed('height') !== '' && { height: Number(typed('height')) }),
+    ...(typed('due_at') !== '' && { due_at: new Date(typed('due_at')).toISOString() }),
+    ...(`${url}${checksum}` !== '' && { artifacts: { [typed('platform')]: file } }),
+  };
 }

@@ -1,5 +1,6 @@
 import type { ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
+import { MIGRATION_TEXTS } from '@hoodcloud/contracts/http/plan-text';
 import { cooldownText, originsText, startApprovalText } from '@hoodcloud/contracts/http/view-text';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { nodesText } from '@hoodcloud/domain/node/node-types';
@@ -7,7 +8,7 @@ import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Anchor, Text, Title } from '@mantine/core';
 import { Link, useParams } from 'react-router';
 import { ChainHeight } from '../components/chain-height.tsx';
-import { Facts } from '../components/facts.tsx';
+import { Facts, mono } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
@@ -133,15 +134,15 @@ function Manifest({ manifest }: { readonly manifest: ManifestView }) {
         of={[
           ['Target', upgrade && `${upgrade.binary_name} ${upgrade.target_version} for ${nodesText(upgrade)}`],
           ['Fork', upgrade?.fork && forkText(upgrade.fork)],
-          ['Migration', upgrade && migrationText(upgrade)],
+          ['Data migration', upgrade && `${MIGRATION_TEXTS[upgrade.migration_type]} ${upgrade.notes ?? ''}`],
           ['Recovery plan', upgrade?.recovery_plan],
           ['Configs', upgrade?.config_paths.join(', ')],
           ...Object.entries(upgrade?.artifacts ?? {}).map(
             ([platform, { url }]) => [platform === 'any' ? 'Artifact' : platform, url] as const,
           ),
           ['Signature', SIGNATURES[signature]],
-          ['File', <Mono key="file" text={file} />],
-          ['Content hash', <Mono key="hash" text={hash} />],
+          ['File', mono(file)],
+          ['Content hash', mono(hash)],
         ]}
       />
       {problems.length === 0 && (
@@ -155,19 +156,6 @@ function Manifest({ manifest }: { readonly manifest: ManifestView }) {
       )}
     </li>
   );
-}
-
-function migrationText({ migration_type, notes, fork }: NonNullable<ManifestView['upgrade']>): string {
-  const meaning = {
-    none: 'none',
-    compatible: 'compatible: the old version can read the state of the new one',
-    breaking: `breaking: ${fork ? '' : 'canaries first, an approval, and '}the state cannot be rolled back`,
-  };
-  return notes === null ? meaning[migration_type] : `${meaning[migration_type]}. ${notes}`;
-}
-
-function Mono({ text }: { readonly text: string }) {
-  return <span className="mono">{text}</span>;
 }
 
 function Problems({ of }: { readonly of: readonly string[] }) {

@@ -1,10 +1,8 @@
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
-import { Anchor } from '@mantine/core';
-import { Link } from 'react-router';
 import { ChainHeight } from '../components/chain-height.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { type Column, VirtualRows } from '../components/virtual-rows.tsx';
 import { useChains } from '../live/queries.ts';
 
@@ -12,11 +10,7 @@ const COLUMNS: readonly Column<ChainView>[] = [
   {
     name: 'Chain',
     width: '1.6fr',
-    cell: ({ chain_profile_id: id }) => (
-      <Anchor component={Link} to={pathOf('chain', id)} inherit>
-        {id}
-      </Anchor>
-    ),
+    cell: ({ chain_profile_id: id }) => linkTo('chain', id, id),
   },
   { name: 'Nodes', width: '1fr', cell: ({ nodes, nodes_online }) => `${nodes_online} of ${nodes} online` },
   { name: 'Height', width: '1.6fr', cell: (chain) => <ChainHeight chain={chain} /> },
@@ -36,11 +30,7 @@ const COLUMNS: readonly Column<ChainView>[] = [
 /** A link to the chain's active rollout or group. */
 export function ChangedBy({ active }: { readonly active: NonNullable<ChainView['active']> }) {
   const page = active.type === 'rollout' ? 'rollout' : 'group';
-  return (
-    <Anchor component={Link} to={pathOf(page, active.id)} inherit>
-      a {page}
-    </Anchor>
-  );
+  return linkTo(page, active.id, `a ${page}`);
 }
 
 /** Every chain in the config directory or the fleet. */

@@ -1,16 +1,15 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { agentVersionText, lagText } from '@hoodcloud/contracts/http/component-text';
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { agentVersionText, lagText, nodeVersionsText } from '@hoodcloud/contracts/http/component-text';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { FleetSummary, NodeView } from '@hoodcloud/contracts/http/nodes';
-import { Anchor, Group, Select, TextInput } from '@mantine/core';
+import { Group, Select, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
-import { Link } from 'react-router';
 import { localTimes } from '../api/local-time.ts';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
 import { FleetCounts } from '../fleet/fleet-counts.tsx';
@@ -24,11 +23,7 @@ const COLUMNS: readonly Column<NodeView>[] = [
   {
     name: 'Node',
     width: '1.4fr',
-    cell: ({ id, name }) => (
-      <Anchor component={Link} to={pathOf('node', id)} inherit>
-        {name}
-      </Anchor>
-    ),
+    cell: ({ id, name }) => linkTo('node', id, name),
   },
   {
     name: 'State',
@@ -44,7 +39,7 @@ const COLUMNS: readonly Column<NodeView>[] = [
   },
   { name: 'Signing', width: '1fr', cell: ({ signing }) => (signing ? <SigningMark status={signing.status} /> : null) },
   { name: 'Chain', width: '1.8fr', cell: ({ chain_profile_id, node_type }) => `${chain_profile_id} (${node_type})` },
-  { name: 'Versions', width: '1.4fr', wide: true, cell: versionsText },
+  { name: 'Versions', width: '1.4fr', wide: true, cell: (node) => nodeVersionsText(node) || '–' },
   { name: 'Height', width: '0.9fr', cell: ({ height }) => height?.toLocaleString('en') ?? '–' },
   { name: 'Lag', width: '1fr', cell: (node) => lagText(node) ?? '–' },
   { name: 'Agent', width: '1.1fr', cell: (node) => agentVersionText(node) ?? '–' },
@@ -66,13 +61,6 @@ const COLUMNS: readonly Column<NodeView>[] = [
 /** `held`, `pinned`, or both. */
 function keptText(holds: NodeView['holds']): string {
   return [...new Set(holds.map(({ kind }) => (kind === 'hold' ? 'held' : 'pinned')))].join(', ');
-}
-
-function versionsText({ components }: NodeView): string {
-  if (components.length === 0) return '–';
-  return components
-    .map(({ binary_name, binary_version }) => `${binary_name} ${binary_version ?? 'unknown'}`)
-    .join(', ');
 }
 
 type Counted = readonly { readonly value: string; readonly nodes: number }[];

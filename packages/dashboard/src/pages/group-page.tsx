@@ -5,7 +5,7 @@ import { Group } from '@mantine/core';
 import { useParams } from 'react-router';
 import { localTime } from '../api/local-time.ts';
 import { Ago } from '../components/ago.tsx';
-import { Facts } from '../components/facts.tsx';
+import { Facts, mono } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
@@ -57,12 +57,7 @@ function Whole({ group }: { readonly group: RolloutGroupDetail }) {
               ['Failure policy', group.failure_policy.replaceAll('_', ' ')],
               orderFact(group),
               ['Created by', group.created_by],
-              [
-                'Id',
-                <span key="id" className="mono">
-                  {group.id}
-                </span>,
-              ],
+              ['Id', mono(group.id)],
             ]}
           />
         </Panel>

@@ -1,10 +1,12 @@
-import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
+import { desiredVersionsText } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupView } from '@hoodcloud/contracts/http/rollout-groups';
-import { Anchor, Button } from '@mantine/core';
+import { Button } from '@mantine/core';
 import { Link } from 'react-router';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import type { Column } from '../components/virtual-rows.tsx';
 import { useGroups } from '../live/queries.ts';
@@ -14,14 +16,7 @@ const COLUMNS: readonly Column<RolloutGroupView>[] = [
     name: 'Group',
     width: '2.4fr',
     wide: true,
-    cell: ({ id, chain_profile_id, desired_versions }) => (
-      <Anchor component={Link} to={pathOf('group', id)} inherit>
-        {chain_profile_id}:{' '}
-        {Object.entries(desired_versions)
-          .map(([binary, version]) => `${binary} ${version}`)
-          .join(', ')}
-      </Anchor>
-    ),
+    cell: (group) => linkTo('group', group.id, `${group.chain_profile_id}: ${desiredVersionsText(group)}`),
   },
   { name: 'Status', width: '0.9fr', cell: ({ status }) => <StatusMark status={status} /> },
   { name: 'Failure policy', width: '1fr', cell: ({ failure_policy }) => failure_policy.replaceAll('_', ' ') },

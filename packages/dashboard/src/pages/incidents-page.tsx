@@ -1,12 +1,11 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import { Anchor, Group, SegmentedControl, Text } from '@mantine/core';
-import { Link } from 'react-router';
 import { Ago } from '../components/ago.tsx';
 import { ControlButton } from '../components/control-button.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
@@ -42,17 +41,9 @@ const COLUMNS: readonly Column<IncidentView>[] = [
     width: '1.2fr',
     cell: ({ node_id, node_name, rollout_id }) => (
       <>
-        {node_id !== null && (
-          <Anchor component={Link} to={pathOf('node', node_id)} inherit>
-            {node_name}
-          </Anchor>
-        )}
+        {node_id !== null && linkTo('node', node_id, node_name)}
         {node_id !== null && rollout_id !== null && ' · '}
-        {rollout_id !== null && (
-          <Anchor component={Link} to={pathOf('rollout', rollout_id)} inherit>
-            rollout
-          </Anchor>
-        )}
+        {rollout_id !== null && linkTo('rollout', rollout_id, 'rollout')}
       </>
     ),
   },
@@ -88,9 +79,7 @@ function Controls({ incident }: { readonly incident: IncidentView }) {
   const question = (kind: keyof typeof CONTROLS) => () => ({
     title: `${CONTROLS[kind].button}: ${summary}`,
     ...CONTROLS[kind],
-    grave: false,
     path: PATHS.incidentControl(id, kind),
-    seen: null,
   });
   return (
     <Group gap="xs">

@@ -12,17 +12,14 @@ import { useNavigate, useSearchParams } from 'react-router';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
+import { ReasonMessages } from '../components/why.tsx';
 import { GroupFields } from '../group/group-fields.tsx';
 import { EMPTY_GROUP_FORM, type GroupForm, groupFormProblems, groupRequestOf } from '../group/group-form.ts';
 import { useLive } from '../live/live.tsx';
-import { useChains } from '../live/queries.ts';
+import { useChains, useManifestChoice } from '../live/queries.ts';
+import { PlanResult, problemsOf, Refusal, ShowPlan } from '../plan/form-feedback.tsx';
 import type { FieldProblems } from '../plan/plan-form.ts';
 import { PlanPanels } from '../plan/plan-panels.tsx';
-import { useManifestChoice } from '../plan/plan-queries.ts';
-import { PlanResult } from '../plan/plan-result.tsx';
-import { ReasonMessages } from '../plan/reason-messages.tsx';
-import { problemsOf, Refusal } from '../plan/refusal.tsx';
-import { ShowPlan } from '../plan/show-plan.tsx';
 import { useSession } from '../session/session.tsx';
 
 /** The group form: previews the plan of each component, then creates the group without starting it. */

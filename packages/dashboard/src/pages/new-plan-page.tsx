@@ -12,14 +12,11 @@ import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
 import { useLive } from '../live/live.tsx';
-import { useChains } from '../live/queries.ts';
+import { useChains, useManifestChoice } from '../live/queries.ts';
+import { PlanResult, problemsOf, Refusal, ShowPlan } from '../plan/form-feedback.tsx';
 import { PlanFields } from '../plan/plan-fields.tsx';
 import { EMPTY_FORM, type FieldProblems, formFor, formProblems, type PlanForm, requestOf } from '../plan/plan-form.ts';
 import { PlanPanels } from '../plan/plan-panels.tsx';
-import { useManifestChoice } from '../plan/plan-queries.ts';
-import { PlanResult } from '../plan/plan-result.tsx';
-import { problemsOf, Refusal } from '../plan/refusal.tsx';
-import { ShowPlan } from '../plan/show-plan.tsx';
 import { useSession } from '../session/session.tsx';
 
 const NO_MANIFESTS: readonly ManifestView[] = [];

@@ -1,16 +1,16 @@
 import { agentVersionText, nodeHealthText, stateText } from '@hoodcloud/contracts/http/component-text';
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { nodeMessagesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
-import { Anchor, Group, Text } from '@mantine/core';
-import { Link, useParams } from 'react-router';
+import { Group, Text } from '@mantine/core';
+import { useParams } from 'react-router';
 import { localTimes } from '../api/local-time.ts';
 import { Ago } from '../components/ago.tsx';
 import { EventTimeline } from '../components/event-timeline.tsx';
-import { Facts } from '../components/facts.tsx';
+import { Facts, mono } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { Panel } from '../components/panel.tsx';
 import { Untrusted } from '../components/untrusted.tsx';
 import { Why } from '../components/why.tsx';
@@ -22,8 +22,7 @@ import { NodeLog } from '../node/node-log.tsx';
 import { NodeCharts, NodeFigures } from '../node/node-readings.tsx';
 import { NodeStateMark } from '../node/node-state-mark.tsx';
 import { NodeUpgrades } from '../node/node-upgrades.tsx';
-import { AttemptStatus } from '../rollout/attempt-status.tsx';
-import { TimeInPhase } from '../rollout/time-in-phase.tsx';
+import { AttemptStatus, TimeInPhase } from '../rollout/attempt-status.tsx';
 import { NodeSigning } from '../signing/node-signing.tsx';
 
 /** One node: whether it signs, its readings, log, components, latest rollout and history. */
@@ -113,12 +112,7 @@ function About({ node }: { readonly node: NodeView }) {
         ['Platform', node.platform],
         ['Holds', node.holds.length > 0 && localTimes(node.holds.map(holdText).join('; '))],
         ['Labels', labels.join(', ')],
-        [
-          'Id',
-          <span key="id" className="mono">
-            {node.id}
-          </span>,
-        ],
+        ['Id', mono(node.id)],
       ]}
     />
   );
@@ -133,12 +127,7 @@ function NewestRollout({ node }: { readonly node: NodeView }) {
         return (
           <Facts
             of={[
-              [
-                'Rollout',
-                <Anchor key="rollout" component={Link} to={pathOf('rollout', rollout.id)} inherit>
-                  {rollout.binary_name} {versionsOf(rollout)}
-                </Anchor>,
-              ],
+              ['Rollout', linkTo('rollout', rollout.id, `${rollout.binary_name} ${versionsOf(rollout)}`)],
               ['Status', <AttemptStatus key="status" node={row} />],
               ['Phase', row.upgrade_phase && <TimeInPhase key="phase" node={row} />],
               ['Reason', nodeMessagesOf(row)],

@@ -1,7 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { NotificationChannelView } from '@hoodcloud/contracts/http/notifications';
 import { Group } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
 import { Ago } from '../components/ago.tsx';
 import type { Question } from '../components/ask-reason.tsx';
 import { ControlButton } from '../components/control-button.tsx';
@@ -9,7 +8,7 @@ import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { type Column, VirtualRows } from '../components/virtual-rows.tsx';
-import { useSession } from '../session/session.tsx';
+import { useOne } from '../live/queries.ts';
 
 /** Deliveries cause no events, so the list is polled. */
 const POLL_MS = 5_000;
@@ -29,12 +28,7 @@ const COLUMNS: readonly Column<NotificationChannelView>[] = [
 
 /** The notification channels: whether they work, with a test and a retry for each. */
 export function NotificationsPage() {
-  const { api } = useSession();
-  const channels = useQuery({
-    queryKey: ['notification-channels'],
-    queryFn: ({ signal }) => api.get<{ items: NotificationChannelView[] }>(PATHS.notificationChannels, {}, signal),
-    refetchInterval: POLL_MS,
-  });
+  const channels = useOne<{ items: NotificationChannelView[] }>(['channels'], PATHS.notificationChannels, {}, POLL_MS);
   return (
     <>
       <PageHead title="Notifications" />
@@ -76,7 +70,6 @@ function Actions({ of: { name, dead_letters } }: { readonly of: NotificationChan
       title: `${label}: ${name}`,
       consequence,
       button: label,
-      grave: false,
       withoutReason: true,
       send: (api) => api.change('POST', PATHS.notificationChannelControl(name, control), undefined, null),
     });

@@ -1,5 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import { startConsequence } from '@hoodcloud/contracts/http/plan-text';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import { Anchor } from '@mantine/core';
@@ -9,11 +9,12 @@ import { ControlButton } from '../components/control-button.tsx';
 import { Facts } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { Panel } from '../components/panel.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
+import { ReasonMessages } from '../components/why.tsx';
+import { useSavedPlan } from '../live/queries.ts';
 import { PlanPanels } from '../plan/plan-panels.tsx';
-import { useSavedPlan } from '../plan/plan-queries.ts';
-import { ReasonMessages } from '../plan/reason-messages.tsx';
 
 /** A saved plan: whether it is still valid, its start button and its content. */
 export function PlanPage() {
@@ -32,7 +33,7 @@ export function PlanPage() {
                 ['Reason', saved.reason],
                 ['Expires', localTime(saved.expires_at)],
                 ['Started by', saved.started_by && `${saved.started_by}, ${localTime(saved.started_at ?? '')}`],
-                ['Rollout', saved.rollout_id && <RolloutLink id={saved.rollout_id} />],
+                ['Rollout', saved.rollout_id && linkTo('rollout', saved.rollout_id, 'Follow the rollout')],
               ]}
             />
           </Panel>
@@ -46,14 +47,6 @@ export function PlanPage() {
 const titleOf = ({ chain_profile_id, binary_name, target_version }: SavedPlanDetail) =>
   `Plan: ${chain_profile_id}, ${binary_name} ${target_version}`;
 
-function RolloutLink({ id }: { readonly id: string }) {
-  return (
-    <Anchor component={Link} to={pathOf('rollout', id)} inherit>
-      Follow the rollout
-    </Anchor>
-  );
-}
-
 /** The start button. It is disabled if anything has changed since the plan was saved; the server checks that too. */
 function Start({ saved }: { readonly saved: SavedPlanDetail }) {
   const question = () => ({
@@ -63,7 +56,6 @@ function Start({ saved }: { readonly saved: SavedPlanDetail }) {
     grave: saved.plan.migration_type === 'breaking',
     path: PATHS.savedPlanStart(saved.id),
     // No ETag is needed: the server compares all inputs of the plan.
-    seen: null,
   });
   return (
     <ControlButton

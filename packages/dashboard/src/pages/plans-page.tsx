@@ -1,24 +1,22 @@
-import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
-import { Anchor, Button } from '@mantine/core';
+import { Button } from '@mantine/core';
 import { Link } from 'react-router';
 import { Ago } from '../components/ago.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { type Column, VirtualRows } from '../components/virtual-rows.tsx';
-import { useSavedPlans } from '../plan/plan-queries.ts';
+import { useSavedPlans } from '../live/queries.ts';
 
 const COLUMNS: readonly Column<SavedPlanView>[] = [
   {
     name: 'Plan',
     width: '2fr',
     wide: true,
-    cell: ({ id, chain_profile_id, binary_name, target_version }) => (
-      <Anchor component={Link} to={pathOf('plan', id)} inherit>
-        {chain_profile_id}: {binary_name} {target_version}
-      </Anchor>
-    ),
+    cell: ({ id, chain_profile_id, binary_name, target_version }) =>
+      linkTo('plan', id, `${chain_profile_id}: ${binary_name} ${target_version}`),
   },
   { name: 'State', width: '0.8fr', cell: ({ state }) => <StatusMark status={state} /> },
   { name: 'Nodes', width: '0.6fr', cell: ({ nodes }) => String(nodes) },

@@ -1,28 +1,24 @@
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
-import { Anchor, Select } from '@mantine/core';
-import { Link } from 'react-router';
+import { Select } from '@mantine/core';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { StatusMark } from '../components/status-mark.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
 import { useRollouts } from '../live/queries.ts';
-import { reasonsOf } from '../rollout/waiting-words.ts';
 
 const COLUMNS: readonly Column<RolloutView>[] = [
   {
     name: 'Rollout',
     width: '2fr',
     wide: true,
-    cell: (rollout) => (
-      <Anchor component={Link} to={pathOf('rollout', rollout.id)} inherit>
-        {rollout.chain_profile_id}: {rollout.binary_name} {versionsOf(rollout)}
-      </Anchor>
-    ),
+    cell: (rollout) =>
+      linkTo('rollout', rollout.id, `${rollout.chain_profile_id}: ${rollout.binary_name} ${versionsOf(rollout)}`),
   },
   { name: 'Status', width: '0.9fr', cell: ({ status }) => <StatusMark status={status} /> },
   { name: 'Progress', width: '1.3fr', cell: progressOf },
@@ -62,4 +58,10 @@ export function RolloutsPage() {
       />
     </>
   );
+}
+
+/** The reasons shown in a list, from the rollout's last stored decision. */
+function reasonsOf(rollout: Pick<RolloutView, 'status' | 'status_reason' | 'waiting'>): readonly ReasonView[] {
+  if (rollout.status === 'running' && rollout.waiting !== null) return rollout.waiting.reasons;
+  return rollout.status_reason === null ? [] : [rollout.status_reason];
 }

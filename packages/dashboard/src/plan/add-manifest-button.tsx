@@ -8,7 +8,6 @@ export function AddManifestButton({ chain }: { readonly chain: string }) {
     title: `Add a manifest to ${chain}`,
     consequence: 'The manifest is validated and stored. Nothing is rolled out.',
     button: 'Add',
-    grave: false,
     fields: [
       { name: 'id', label: 'Upgrade ID', description: 'The upgrade_id of the manifest' },
       { name: 'content', label: 'Manifest', description: 'YAML', type: 'lines' },

@@ -5,8 +5,8 @@ import { Facts } from '../components/facts.tsx';
 import { Panel } from '../components/panel.tsx';
 import { ConfigDiffs } from './config-diffs.tsx';
 import './plan.css';
+import { ReasonMessages } from '../components/why.tsx';
 import { PlannedBatches } from './planned-batches.tsx';
-import { ReasonMessages } from './reason-messages.tsx';
 
 /** A plan: violations and warnings first, then what would happen. */
 export function PlanPanels({ plan }: { readonly plan: RolloutPlanView }) {

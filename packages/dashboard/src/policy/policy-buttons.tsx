@@ -51,7 +51,6 @@ function creation(kind: string, form: PolicyForm): Question {
     title: `New ${form.noun}`,
     consequence: form.effect,
     button: 'Create',
-    grave: false,
     fields: [{ name: 'name', label: 'Name', placeholder: 'Lower-case letters, digits and dashes' }, ...form.fields],
     send: async (api, answers, reason) => {
       const name = answers.name?.trim() ?? '';
@@ -71,7 +70,6 @@ function edit(policy: PolicyView, form: PolicyForm): Question {
     title: `Edit the ${form.noun} ${policy.name}`,
     consequence: `${form.effect}${managedNote(policy)}`,
     button: 'Save',
-    grave: false,
     fields: form.fields.map((field) => ({ ...field, initial: field.show(policy.spec) })),
     send: async (api, answers, reason) =>
       api.change('PUT', path, { spec: specOf(form, answers, policy.spec), reason }, await unchanged(api, policy)),

@@ -1,3 +1,4 @@
+import { nodesText } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 
@@ -43,7 +44,7 @@ export function wordsOf(kind: RolloutControlKind, rollout: RolloutDetail): Contr
 const ROLLBACK_WORDS: Partial<Record<RolloutControlKind, Partial<ControlWords>>> = {
   resume: {
     consequence: ({ succeeded_nodes }) =>
-      `The rollback continues with ${nodes(succeeded_nodes)}, and pauses again at the next failure.`,
+      `The rollback continues with ${nodesText(succeeded_nodes)}, and pauses again at the next failure.`,
     grave: true,
   },
   force: { consequence: () => 'The rollback continues on every node regardless of failures. This cannot be undone.' },
@@ -60,21 +61,19 @@ const ARMED_FORK_WORDS: Partial<Record<RolloutControlKind, Partial<ControlWords>
   pause: {
     button: 'Pause and disarm',
     consequence: (rollout) =>
-      `A pause disarms the nodes. ${nodes(rollout.pending_nodes)} will stop ${atHeight(rollout)} on the old binary, and stay there until you resume.`,
+      `A pause disarms the nodes. ${nodesText(rollout.pending_nodes)} will stop ${atHeight(rollout)} on the old binary, and stay there until you resume.`,
     grave: true,
   },
   resume: {
     button: 'Resume and arm',
     consequence: (rollout) =>
-      `${nodes(rollout.pending_nodes)} will be armed again to swap ${atHeight(rollout)}. Earlier failures (${rollout.counted_failures}) no longer count.`,
+      `${nodesText(rollout.pending_nodes)} will be armed again to swap ${atHeight(rollout)}. Earlier failures (${rollout.counted_failures}) no longer count.`,
   },
   cancel: {
     consequence: (rollout) =>
-      `The rollout stops permanently and disarms its nodes. If the fork takes place, ${nodes(rollout.pending_nodes)} will stop ${atHeight(rollout)} on the old binary.`,
+      `The rollout stops permanently and disarms its nodes. If the fork takes place, ${nodesText(rollout.pending_nodes)} will stop ${atHeight(rollout)} on the old binary.`,
   },
 };
-
-const nodes = (count: number) => (count === 1 ? '1 node' : `${count} nodes`);
 
 /** The texts of each action. */
 export const CONTROL_WORDS: Readonly<Record<RolloutControlKind, ControlWords>> = {
@@ -92,19 +91,19 @@ export const CONTROL_WORDS: Readonly<Record<RolloutControlKind, ControlWords>> =
     endpoint: 'pause',
     button: 'Pause',
     consequence: ({ in_flight_nodes, pending_nodes }) =>
-      `No more nodes will start. ${nodes(in_flight_nodes)} in progress will finish; ${nodes(pending_nodes)} will wait until you resume.`,
+      `No more nodes will start. ${nodesText(in_flight_nodes)} in progress will finish; ${nodesText(pending_nodes)} will wait until you resume.`,
   },
   resume: {
     endpoint: 'resume',
     button: 'Resume',
     consequence: ({ pending_nodes, counted_failures }) =>
-      `The rollout continues with ${nodes(pending_nodes)} pending. Earlier failures (${counted_failures}) no longer count; only new ones can pause it again.`,
+      `The rollout continues with ${nodesText(pending_nodes)} pending. Earlier failures (${counted_failures}) no longer count; only new ones can pause it again.`,
   },
   approve_canary: {
     endpoint: 'approve',
     button: 'Approve canaries',
     consequence: ({ pending_nodes }) =>
-      `The migration is breaking. ${nodes(pending_nodes)} after the canaries will be upgraded, and their state may not be readable by the old version any more.`,
+      `The migration is breaking. ${nodesText(pending_nodes)} after the canaries will be upgraded, and their state may not be readable by the old version any more.`,
     grave: true,
   },
   force: {
@@ -118,14 +117,14 @@ export const CONTROL_WORDS: Readonly<Record<RolloutControlKind, ControlWords>> =
     endpoint: 'cancel',
     button: 'Cancel rollout',
     consequence: ({ in_flight_nodes, succeeded_nodes, pending_nodes }) =>
-      `The rollout stops permanently. ${nodes(in_flight_nodes)} in progress will finish, ${nodes(succeeded_nodes)} will keep the new version and ${nodes(pending_nodes)} the old one.`,
+      `The rollout stops permanently. ${nodesText(in_flight_nodes)} in progress will finish, ${nodesText(succeeded_nodes)} will keep the new version and ${nodesText(pending_nodes)} the old one.`,
     grave: true,
   },
   rollback: {
     endpoint: 'rollback',
     button: 'Roll back',
     consequence: ({ succeeded_nodes, in_flight_nodes }) =>
-      `${nodes(succeeded_nodes)} will be restarted on the previous version. ${nodes(in_flight_nodes)} in progress will finish first.`,
+      `${nodesText(succeeded_nodes)} will be restarted on the previous version. ${nodesText(in_flight_nodes)} in progress will finish first.`,
     grave: true,
   },
   retry: {

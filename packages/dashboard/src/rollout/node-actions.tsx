@@ -72,9 +72,7 @@ function Release({ node: { node_id: id, node_name: name, status } }: { readonly 
     title: `Release ${name}`,
     consequence: `Its hold and all its pins are removed. ${next}`,
     button: 'Release',
-    grave: false,
     path: PATHS.nodeControl(id, 'release'),
-    seen: null,
   });
   return <ControlButton small label="Release" ariaLabel={`Release ${name}`} question={question} />;
 }

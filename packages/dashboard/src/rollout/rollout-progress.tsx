@@ -1,7 +1,8 @@
 import type { RolloutBatchesView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { progressOf } from '@hoodcloud/contracts/http/view-text';
+import { progressOf, thresholdText } from '@hoodcloud/contracts/http/view-text';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
+import { Text } from '@mantine/core';
 import { Ago } from '../components/ago.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { Panel } from '../components/panel.tsx';
@@ -10,7 +11,6 @@ import { StatusMark } from '../components/status-mark.tsx';
 import { Why } from '../components/why.tsx';
 import { useRolloutBatches } from '../live/queries.ts';
 import { BatchPicture } from './batch-picture.tsx';
-import { ThresholdGauge } from './threshold-gauge.tsx';
 
 /** In the order of the bar, which fills from the left. */
 const COLORS: Readonly<Record<NodeUpgradeStatus, string>> = {
@@ -63,4 +63,22 @@ function partsOf(batches: RolloutBatchesView | undefined): BarPart[] {
     count: counts.reduce((sum, one) => sum + (one.status === status ? one.nodes : 0), 0),
     color,
   }));
+}
+
+/** The failure ratio (the bar) against the threshold that pauses the rollout (the line). */
+function ThresholdGauge({ rollout }: { readonly rollout: RolloutDetail }) {
+  const { attempted_nodes: attempted, counted_failures: failed, failure_threshold: limit } = rollout;
+  const ratio = attempted === 0 ? 0 : failed / attempted;
+  const scale = Math.max(limit, ratio, 0.01) * 1.25;
+  return (
+    <div>
+      <div className="gauge" data-over={ratio > limit} aria-hidden>
+        <div className="gauge-fill" style={{ width: `${Math.min(100, (ratio / scale) * 100)}%` }} />
+        <div className="gauge-limit" style={{ left: `${(limit / scale) * 100}%` }} />
+      </div>
+      <Text size="sm" mt="xs">
+        {thresholdText(rollout)}
+      </Text>
+    </div>
+  );
 }

@@ -1,17 +1,29 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { RolloutOverrides } from '@hoodcloud/contracts/http/policies';
+import { OVERRIDE_SECONDS, type RolloutOverrides } from '@hoodcloud/contracts/http/policies';
 import { agreedText, overrideText } from '@hoodcloud/contracts/http/policy-text';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
+import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Text } from '@mantine/core';
 import { localTimes } from '../api/local-time.ts';
 import { Ago } from '../components/ago.tsx';
 import type { Question } from '../components/ask-reason.tsx';
 import { ControlButton } from '../components/control-button.tsx';
 import { Panel } from '../components/panel.tsx';
+import type { QuestionField } from '../components/question-fields.tsx';
 import { useRolloutOverrides } from '../live/queries.ts';
 import { useIdentity } from '../session/identity.tsx';
-import { OVERRIDE_DURATION, overrideConsequence } from './override-text.ts';
+
+/** How long an override lasts. The answer is in seconds. */
+const OVERRIDE_DURATION: QuestionField = {
+  name: 'seconds',
+  label: 'Expires after',
+  initial: String(OVERRIDE_SECONDS.usual),
+  choices: [900, 3600, OVERRIDE_SECONDS.usual, 43_200, 86_400, 259_200, OVERRIDE_SECONDS.most].map((seconds) => ({
+    value: String(seconds),
+    label: renderDuration(seconds * 1000),
+  })),
+};
 
 type Held = RolloutOverrides['holding'][number];
 type Override = RolloutOverrides['items'][number];
@@ -84,4 +96,16 @@ function OverrideItem({ override }: { readonly override: Override }) {
       </div>
     </li>
   );
+}
+
+/** The confirmation text for an override. */
+function overrideConsequence({
+  persons,
+  agreed,
+  nodes,
+}: Pick<RolloutOverrides['holding'][number], 'persons' | 'agreed' | 'nodes'>): string {
+  const which = nodes === 1 ? '1 node' : `${nodes} nodes`;
+  const holds = 'The override applies only to this rollout';
+  if (agreed.length + 1 < persons) return `${holds}. A second person must agree too before ${which} may start.`;
+  return `${holds}. ${which} blocked by this rule may start.`;
 }

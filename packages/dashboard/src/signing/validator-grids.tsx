@@ -1,4 +1,4 @@
-import { DASHBOARD_PATHS, pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
+import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import {
   haltedSigningText,
@@ -19,6 +19,7 @@ import { useMediaQuery } from '@mantine/hooks';
 import { memo, type ReactNode } from 'react';
 import { Link } from 'react-router';
 import { Loaded } from '../components/loaded.tsx';
+import { linkTo } from '../components/page-link.tsx';
 import { Untrusted } from '../components/untrusted.tsx';
 import { useRolloutValidators } from '../live/queries.ts';
 import { useCurrent } from '../live/use-current.ts';
@@ -98,9 +99,7 @@ function Row({
   return (
     <li className="signing-row">
       <div className="signing-name">
-        <Anchor component={Link} to={pathOf('node', node_id)} inherit>
-          {node_name}
-        </Anchor>
+        {linkTo('node', node_id, node_name)}
         {rollout_status !== null && rollout_status !== 'pending' && (
           <small>{rollout_status === 'succeeded' ? 'upgraded' : rollout_status.replace('_', ' ')}</small>
         )}

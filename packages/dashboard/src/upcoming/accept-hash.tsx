@@ -3,8 +3,7 @@ import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { ControlButton } from '../components/control-button.tsx';
-import { RequestButton } from '../components/request-button.tsx';
-import { RequestError } from '../components/request-error.tsx';
+import { RequestButton, RequestError } from '../components/request-button.tsx';
 import { useSession } from '../session/session.tsx';
 
 const DOWNLOAD_MS = 20 * 60_000;

@@ -3,8 +3,7 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { CopyText } from '../components/copy-text.tsx';
-import { RequestButton } from '../components/request-button.tsx';
-import { RequestError } from '../components/request-error.tsx';
+import { RequestButton, RequestError } from '../components/request-button.tsx';
 import { Section } from '../components/section.tsx';
 import { useSession } from '../session/session.tsx';
 

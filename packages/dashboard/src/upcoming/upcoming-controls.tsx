@@ -50,7 +50,6 @@ function hiding({ id, name }: UpcomingUpgradeView, control: keyof typeof HIDING)
     title: `${HIDING[control].button} ${oneLine(name)}`,
     grave: control === 'dismiss',
     path: PATHS.upcomingControl(id, control),
-    seen: null,
   };
 }
 
@@ -91,6 +90,5 @@ function adoption({ id, name, draft, revision }: UpcomingUpgradeView): Question 
       migration_type: migration,
       ...(recovery.trim() !== '' && { recovery_plan: recovery.trim() }),
     }),
-    seen: null,
   };
 }

@@ -1,9 +1,8 @@
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { Anchor, TextInput } from '@mantine/core';
+import { TextInput } from '@mantine/core';
 import { useState } from 'react';
-import { Link } from 'react-router';
+import { linkTo } from '../../components/page-link.tsx';
 import { Untrusted } from '../../components/untrusted.tsx';
 import { CONTROL_WORDS, type ControlWords, STAGE_AGAIN } from '../control-words.ts';
 import { NodeControl } from '../node-actions.tsx';
@@ -68,11 +67,7 @@ function Row({ rollout, node }: { readonly rollout: RolloutDetail; readonly node
   const unready = node.problem === null ? 'warn' : 'bad';
   return (
     <tr data-tone={node.ready ? 'good' : unready}>
-      <th scope="row">
-        <Anchor component={Link} to={pathOf('node', node.node_id)} inherit>
-          {node.node_name}
-        </Anchor>
-      </th>
+      <th scope="row">{linkTo('node', node.node_id, node.node_name)}</th>
       <td>{node.node_type}</td>
       <td>{node.version === null ? '–' : <Untrusted text={node.version} />}</td>
       <td className="fork-height">{node.height?.toLocaleString('en') ?? '–'}</td>

@@ -1,7 +1,9 @@
+import './fork.css';
 import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { signingFaultsText } from '@hoodcloud/contracts/http/signing-text';
 import { forkCountdownText, forkReadinessText } from '@hoodcloud/contracts/http/view-text';
+import { percentText } from '@hoodcloud/domain/fork/consensus-round';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { useQueryClient } from '@tanstack/react-query';
 import { useEffect } from 'react';
@@ -11,8 +13,6 @@ import { Why } from '../../components/why.tsx';
 import { useLive } from '../../live/live.tsx';
 import { TOPICS, useRollout, useRolloutValidators } from '../../live/queries.ts';
 import { ForkNodes } from './fork-nodes.tsx';
-import { VotingPower } from './voting-power.tsx';
-import './fork.css';
 
 /** Heights and votes change without events, so the rollout is polled. */
 const POLL_MS = { before: 10_000, halted: 3_000, after: 10_000 } as const;
@@ -94,6 +94,24 @@ function NodeTypes({ fork: { readiness } }: { readonly fork: ForkProgress }) {
           </li>
         ))}
       </ul>
+    </div>
+  );
+}
+
+/** The share of the voting power that is back (the bar) against the two thirds that a block needs (the line). */
+function VotingPower({ fork: { voting_power: power } }: { readonly fork: ForkProgress }) {
+  return (
+    <div>
+      <h3>Voting power back: {power === null ? 'unknown' : percentText(power.share)}</h3>
+      <div className="fork-power" data-quorum={power?.quorum ?? 'unknown'} aria-hidden>
+        <i style={{ width: `${(power?.share ?? 0) * 100}%` }} />
+        <span>two thirds</span>
+      </div>
+      <div className="batch-text">
+        {power === null
+          ? 'No swapped node with peers reports votes.'
+          : `Votes for block ${power.height.toLocaleString('en')}, round ${power.round}, as ${power.seen_by} sees them.`}
+      </div>
     </div>
   );
 }

@@ -6,7 +6,7 @@ import type { ReactNode } from 'react';
 import { LineChart } from '../../components/line-chart.tsx';
 import { Loaded } from '../../components/loaded.tsx';
 import { Panel } from '../../components/panel.tsx';
-import { useRolloutMetrics } from './history-queries.ts';
+import { useRolloutMetrics } from '../../live/queries.ts';
 
 type Series = RolloutMetrics['series'][number];
 

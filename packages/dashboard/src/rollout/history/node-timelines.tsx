@@ -6,7 +6,7 @@ import { useDebouncedValue } from '@mantine/hooks';
 import { useState } from 'react';
 import { Loaded } from '../../components/loaded.tsx';
 import { Panel } from '../../components/panel.tsx';
-import { useRolloutTimeline } from './history-queries.ts';
+import { useRolloutTimeline } from '../../live/queries.ts';
 import { PhaseChart, PhaseLegend } from './phase-chart.tsx';
 
 type Order = RolloutTimelineQuery['order'];

@@ -1,4 +1,3 @@
-import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { NodeTimeline } from '@hoodcloud/contracts/http/rollout-history';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import {
@@ -11,9 +10,8 @@ import {
 } from '@hoodcloud/contracts/http/timeline-text';
 import { batchName } from '@hoodcloud/contracts/http/view-text';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { Anchor } from '@mantine/core';
-import { Link } from 'react-router';
 import { localClock, localTime } from '../../api/local-time.ts';
+import { linkTo } from '../../components/page-link.tsx';
 import { StatusMark } from '../../components/status-mark.tsx';
 import { useNow } from '../../components/use-now.ts';
 
@@ -49,9 +47,7 @@ export function PhaseChart({
         {rows.map(({ node, spans }) => (
           <li key={node.node_id} className="phase-row">
             <span>
-              <Anchor component={Link} to={pathOf('node', node.node_id)} inherit>
-                {node.node_name}
-              </Anchor>
+              {linkTo('node', node.node_id, node.node_name)}
               {batchName(rollout, node.batch_index) === 'canary' && <span className="batch-text"> canary</span>}
             </span>
             <Track spans={spans} origin={originOf(spans)} length={length} />
