@@ -31,7 +31,7 @@ const signatureSourceSchema = z.strictObject({
 const repositorySchema = z.string().regex(/^[\w.-]+\/[\w.-]+$/, 'must be a repository such as cosmos/gaia');
 const wordSchema = z.string().regex(/^[a-z][a-z0-9]{0,39}$/, 'must be a word in lower case');
 
-const versionSchemeSchema = z.strictObject({
+export const versionSchemeSchema = z.strictObject({
   listed_in: repositorySchema
     .optional()
     .describe('The GitHub repository that lists the releases, if `github` is not set. No file is taken from it.'),
@@ -49,6 +49,11 @@ const versionSchemeSchema = z.strictObject({
     .max(64)
     .optional()
     .describe('The suffixes of networks that have their own releases, such as `mocha`.'),
+  prefixes: z
+    .array(wordSchema)
+    .max(64)
+    .optional()
+    .describe('The networks that begin its tags, as in `mainnet-v1.2.3`. Nodes follow the first by default.'),
   two_numbers_from: z
     .number()
     .int()

@@ -6,6 +6,7 @@ import { CANCEL_CAUSES, UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcom
 import { ANNOUNCEMENT_STATUSES, UPGRADE_SOURCES } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { z } from 'zod';
 import { pageQuerySchema, reasonSchema, timestampSchema } from '../common/fields.ts';
+import { versionSchemeSchema } from '../files/release-source.ts';
 import { nodeTypeViewFields } from './node-type-fields.ts';
 import { timedForkSchema } from './timed-fork.ts';
 
@@ -110,6 +111,9 @@ export const upcomingUpgradeSchema = z
         authority: z.enum(FORK_AUTHORITIES).describe('The most authoritative of those that say there is a fork.'),
         versions: z.array(z.string()).describe('The versions that its sources and manifests name.'),
         checksums: z.array(z.string()).describe('The checksums that its draft and manifests name.'),
+        scheme: versionSchemeSchema
+          .optional()
+          .describe('How the project numbers its releases. Absent for plain numbers.'),
       })
       .optional()
       .describe('Present for a fork at a height. No rollout installs this release, or a later one, before the height.'),

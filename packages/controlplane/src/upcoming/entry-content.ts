@@ -1,3 +1,4 @@
+import { versionSchemeSchema } from '@hoodcloud/contracts/files/release-source';
 import { ANY_NODE_TYPE, nodeTypeFields } from '@hoodcloud/domain/node/node-types';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oldestFirst, type RolloutFacts } from '@hoodcloud/domain/upcoming/calendar-facts';
@@ -72,6 +73,7 @@ function detailsOf(entry: CalendarEntry): EntryDetails {
         authority: forkRelease.authority,
         versions: [...forkRelease.versions],
         checksums: [...forkRelease.checksums],
+        ...(forkRelease.scheme && { scheme: versionSchemeSchema.parse(forkRelease.scheme) }),
       },
     }),
     problems: entry.problems.map(({ code, message, stops }) => ({ code, message: maskUrlSecrets(message), stops })),

@@ -86,7 +86,7 @@ function outcome(rollout: EarlierRollout | undefined): Reason {
 function remainingTypes({ spec: { scope } }: AutomaticPolicy, facts: AutomaticFacts): NodeTypeFacts[] {
   const { height, version, rollouts } = facts;
   const isBehind = ({ bestHeight, versions }: NodeTypeFacts): boolean =>
-    height === null ? versions.some((one) => versionStep(one, version) !== 'same') : bestHeight <= height;
+    height === null ? versions.some((one) => versionStep(one, version, facts.scheme) !== 'same') : bestHeight <= height;
   const listed = scope.node_types ?? null;
   const remaining = facts.nodeTypes
     .filter((nodes) => hasNodeType(listed, nodes.nodeType) && isBehind(nodes))

@@ -1,5 +1,6 @@
 import { bareSha256 } from '../release/checksum.ts';
 import { compareBaseVersions, compareVersions, isSameMinor } from '../release/find/compare-versions.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import { versionStep } from '../release/find/version-step.ts';
 import { bareVersion } from '../release/import/version-text.ts';
 import { type ForkPosition, hasHalted, UNREPORTED_BLOCKS } from './fork-position.ts';
@@ -20,6 +21,7 @@ export interface KnownFork {
   /** What its sources and manifests name as its release. Both are empty if nothing does. */
   readonly versions: readonly string[];
   readonly checksums: readonly string[];
+  readonly scheme?: VersionScheme | undefined;
 }
 
 /** A release that is about to be installed. */
@@ -61,31 +63,34 @@ export function forkOfRelease(release: ReleaseToInstall, forks: readonly KnownFo
 }
 
 function evidenceOf({ version, checksums, running }: ReleaseToInstall, fork: KnownFork): ForkEvidence | null {
+  const { scheme } = fork;
   const isAtLeast = (one: string | null, other: string): boolean =>
-    one !== null && (isSame(one, other) || (compareVersions(one, other) ?? -1) >= 0);
+    one !== null && (isSame(one, other, scheme) || (compareVersions(one, other, scheme) ?? -1) >= 0);
   const isAhead = (named: string): boolean => running.some((one) => !isAtLeast(one, named));
   // Nodes that run its release already have nothing to lose by a patch or a config change.
   if (fork.versions.length > 0 && !fork.versions.some(isAhead)) return null;
   if (checksums.some((one) => fork.checksums.map(bareSha256).includes(bareSha256(one)))) return 'checksum';
   const names = [...fork.versions, ...(fork.plan === null ? [] : [fork.plan])].filter(isAhead);
-  if (names.some((named) => isSame(version, named))) return 'version';
+  if (names.some((named) => isSame(version, named, scheme))) return 'version';
   const isKnownBefore = (named: string): boolean =>
-    running.some((one) => one !== null && (compareVersions(one, named) ?? 0) < 0);
+    running.some((one) => one !== null && (compareVersions(one, named, scheme) ?? 0) < 0);
   // A release has the rules of its own hotfix, which matters to nodes that are older than both.
   const isUnfixed = (named: string): boolean =>
-    compareBaseVersions(version, named) === 0 && running.some((one) => compareBaseVersions(one ?? '', named) !== 0);
+    compareBaseVersions(version, named, scheme) === 0 &&
+    running.some((one) => compareBaseVersions(one ?? '', named, scheme) !== 0);
   const contains = (named: string): boolean =>
     isAtLeast(version, named) ||
     isUnfixed(named) ||
-    (isSameMinor(version, named) && !running.some((one) => isSameMinor(one ?? '', named)));
+    (isSameMinor(version, named, scheme) && !running.some((one) => isSameMinor(one ?? '', named, scheme)));
   if (names.filter(isKnownBefore).some(contains)) return 'later_version';
-  const isBigStep = running.some((one) => ['minor', 'major', 'unknown'].includes(versionStep(one, version)));
+  const isBigStep = running.some((one) => ['minor', 'major', 'unknown'].includes(versionStep(one, version, scheme)));
   return isBigStep && !hasNamedRelease(fork, running) ? 'unnamed' : null;
 }
 
-function isSame(one: string, other: string): boolean {
+function isSame(one: string, other: string, scheme: VersionScheme | undefined): boolean {
   return (
-    bareVersion(one) === bareVersion(other) || (compareVersions(one, other) ?? compareBaseVersions(one, other)) === 0
+    bareVersion(one) === bareVersion(other) ||
+    (compareVersions(one, other, scheme) ?? compareBaseVersions(one, other, scheme)) === 0
   );
 }
 

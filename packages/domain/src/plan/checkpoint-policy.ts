@@ -1,4 +1,5 @@
 import { isSameMinor } from '../release/find/compare-versions.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import type { MigrationType } from '../state/rollout-strategy-name.ts';
 
 /** What a manifest may ask for. */
@@ -27,7 +28,10 @@ export interface DataFacts {
   readonly isFork: boolean;
   readonly manifest: { readonly checkpoint?: CheckpointMode; readonly downgrade_damages_data?: boolean };
   /** Null without a preset. */
-  readonly preset: { readonly chain_data?: ChainData } | null;
+  readonly preset: {
+    readonly chain_data?: ChainData;
+    readonly releases?: { readonly versions?: VersionScheme | undefined };
+  } | null;
   /** The version before the upgrade; null if unknown. */
   readonly from: string | null;
   readonly to: string;
@@ -62,5 +66,5 @@ function defaultMode({ migrationType, isFork, preset }: DataFacts, damages: bool
 function whoStatesDamage({ manifest, preset, migrationType, from, to }: DataFacts): CheckpointPolicy['damageStatedBy'] {
   if (manifest.downgrade_damages_data !== undefined) return manifest.downgrade_damages_data ? 'manifest' : '';
   if (!preset?.chain_data?.downgrade_damages_data || migrationType === 'compatible') return '';
-  return migrationType === 'none' && from !== null && isSameMinor(from, to) ? '' : 'preset';
+  return migrationType === 'none' && from !== null && isSameMinor(from, to, preset.releases?.versions) ? '' : 'preset';
 }

@@ -53,7 +53,7 @@ export function releasesAfter(
   return releases.filter(({ version, prerelease, published }) => {
     if (!isNewerThanSome(version, [running], scheme) || (own && isLongBefore(published, own.published))) return false;
     if (isRetired(version, scheme) && !isRetired(running, scheme)) return false;
-    if (network !== '') return variantOf(version) === network;
+    if (network !== '') return networkOf(version, scheme) === network;
     const isOtherVariant = !['', variantOf(running)].includes(variantOf(version));
     return prereleases || !(prerelease || networkOf(version, scheme) !== '' || (isOtherVariant && hasPlain));
   });

@@ -134,7 +134,9 @@ export function evaluateUpgrade(
     announcements: claims.flatMap(({ announcement }) => announcement ?? []),
     standing: announced,
     draft,
-    forkRelease: facts.installedAhead?.includes(binary) ? null : forkReleaseOf(upgrade, standing, draft),
+    forkRelease: facts.installedAhead?.includes(binary)
+      ? null
+      : forkReleaseOf(upgrade, standing, draft, facts.schemes?.[binary]),
     problems: [...own.problems, ...problems, ...platformGaps(draft, progress.behind)],
     manifests: own.manifests,
     rollouts: claims.flatMap(({ rollout }) => rollout ?? []).sort(oldestFirst),

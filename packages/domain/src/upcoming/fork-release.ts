@@ -4,7 +4,7 @@ import type { Claim } from './claims.ts';
 import type { MergedUpgrade } from './merge-claims.ts';
 
 /** How the release of a fork is recognized. */
-export type ForkRelease = Pick<KnownFork, 'authority' | 'versions' | 'checksums'>;
+export type ForkRelease = Pick<KnownFork, 'authority' | 'versions' | 'checksums' | 'scheme'>;
 
 /**
  * Everything that names the release of an upgrade at a height, including fixes of it.
@@ -14,6 +14,7 @@ export function forkReleaseOf(
   { plan, height }: MergedUpgrade,
   standing: readonly Claim[],
   draft: ChosenDraft | null,
+  scheme: ForkRelease['scheme'],
 ): ForkRelease | null {
   if (plan === null && height === null) return null;
   const naming = standing.filter((claim) =>
@@ -26,5 +27,6 @@ export function forkReleaseOf(
     authority: announced.includes('governance') ? 'governance' : announced.length > 0 ? 'announcement' : 'operator',
     versions: [...new Set(naming.flatMap(({ version }) => version ?? []))].sort(),
     checksums: [...new Set([...drafted, ...naming.flatMap(({ manifest }) => manifest?.checksums ?? [])])].sort(),
+    ...(scheme && { scheme }),
   };
 }

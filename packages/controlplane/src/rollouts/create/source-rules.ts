@@ -5,7 +5,7 @@ import type { RolloutFiles, UpgradeFacts } from './upgrade-definition.ts';
 
 /** Adds which versions the nodes must run. The rules are stored, so that later edits of the files do not affect them. */
 export async function withSourceRules(
-  { manifests }: RolloutFiles,
+  { manifests, chains }: RolloutFiles,
   request: CreateRolloutBody,
   upgrade: UpgradeFacts,
   required: readonly RequiredStep[] = [],
@@ -19,7 +19,8 @@ export async function withSourceRules(
     .filter(({ manifest }) => manifest.binary_name === upgrade.binary_name)
     .map(({ manifest }) => ({ version: manifest.target_version, from: manifest.upgrades_from ?? [] }));
   const lists = [own, ...[listed, named].filter(({ length }) => length > 0)];
-  const rules = lists.flatMap((from) => sourceRuleOf({ version, from }, known, required) ?? []);
+  const scheme = await chains.versionScheme(request.chain_profile_id, upgrade.binary_name);
+  const rules = lists.flatMap((from) => sourceRuleOf({ version, from }, known, required, scheme) ?? []);
   return rules.length === 0
     ? upgrade
     : { ...upgrade, release_spec: { ...releaseSpecOf(upgrade), source_rules: rules } };

@@ -67,8 +67,8 @@ export function compareVersions(a: string, b: string, scheme?: VersionScheme): n
 }
 
 /** Like `compareVersions`, but fixes and variants count as their release, whose consensus rules and data they share. */
-export function compareBaseVersions(a: string, b: string): number | null {
-  const pair = parsePair(a, b, undefined);
+export function compareBaseVersions(a: string, b: string, scheme?: VersionScheme): number | null {
+  const pair = parsePair(a, b, scheme);
   return pair && orderOf(...pair);
 }
 

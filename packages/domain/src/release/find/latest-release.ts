@@ -7,8 +7,9 @@ import { isRetired, type VersionScheme } from './version-scheme.ts';
 const YEAR_MS = 365 * 24 * 3_600_000;
 
 /** The network whose own releases a node follows; empty for the ordinary ones. */
-export function networkOf(version: string, { networks = [] }: VersionScheme = {}): string {
-  return networks.find((network) => network === variantOf(version)) ?? '';
+export function networkOf(version: string, { networks = [], prefixes = [] }: VersionScheme = {}): string {
+  const prefix = prefixes.slice(1).find((network) => version.startsWith(`${network}-`));
+  return prefix ?? networks.find((network) => network === variantOf(version)) ?? '';
 }
 
 /** Whether a release is over a year older than another. If its number is higher, the project has left that numbering. */

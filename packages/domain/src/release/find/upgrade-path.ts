@@ -1,6 +1,7 @@
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { bareVersion } from '../import/version-text.ts';
 import { compareBaseVersions, compareVersions } from './compare-versions.ts';
+import { reportedVersion, type VersionScheme, versionKey } from './version-scheme.ts';
 import { hasSuffix } from './version-step.ts';
 
 /** A release and the versions that it upgrades from: `v1.4.2`, `1.4.x` or `>=1.4.0`. With none, it takes any. */
@@ -21,6 +22,7 @@ export interface SourceRule {
   readonly steps: readonly UpgradeStep[];
   /** The rule is a preset's, which knows nothing about an operator's own builds and lets them pass. */
   readonly comparableOnly?: true;
+  readonly scheme?: VersionScheme;
 }
 
 /** The lowest version that a pattern names. */
@@ -35,21 +37,20 @@ export function isVersionPattern(text: string): boolean {
   return base === text || compareVersions(base, base) === 0;
 }
 
-function matches(version: string, pattern: string): boolean {
+function matches(version: string, pattern: string, scheme: VersionScheme | undefined): boolean {
   const [bare, base] = [bareVersion(version), baseOf(pattern)];
   const compare = hasSuffix(base) ? compareVersions : compareBaseVersions;
-  if (pattern.startsWith('>=')) return (compare(version, base) ?? -1) >= 0;
-  if (pattern.endsWith('.x')) return `${bare}.`.startsWith(`${bareVersion(base)}.`);
+  if (pattern.startsWith('>=')) return (compare(version, base, scheme) ?? -1) >= 0;
+  if (pattern.endsWith('.x')) {
+    const spellings = [bare, bareVersion(reportedVersion(version, scheme))];
+    return spellings.some((one) => `${one}.`.startsWith(`${bareVersion(base)}.`));
+  }
   // Nodes append commits to their version. A suffix in the pattern names one build.
-  return bare === bareVersion(base) || (!hasSuffix(base) && compare(version, base) === 0);
+  return bare === bareVersion(base) || (!hasSuffix(base) && compare(version, base, scheme) === 0);
 }
 
-function accepts({ from }: UpgradeStep, version: string): boolean {
-  return from.length === 0 || from.some((pattern) => matches(version, pattern));
-}
-
-function newestFirst(a: string, b: string): number {
-  return compareVersions(b, a) ?? 0;
+function accepts({ from }: UpgradeStep, version: string, scheme: VersionScheme | undefined): boolean {
+  return from.length === 0 || from.some((pattern) => matches(version, pattern, scheme));
 }
 
 /**
@@ -60,19 +61,25 @@ export function sourceRuleOf(
   target: UpgradeStep,
   known: readonly UpgradeStep[],
   required: readonly RequiredStep[],
+  scheme?: VersionScheme,
 ): SourceRule | null {
+  const newestFirst = (a: string, b: string): number => compareVersions(b, a, scheme) ?? 0;
   const withPreset = (step: UpgradeStep): UpgradeStep => {
-    const bounds = required.filter(({ since }) => matches(step.version, `>=${since}`)).map(({ oldest }) => oldest);
+    const bounds = required
+      .filter(({ since }) => matches(step.version, `>=${since}`, scheme))
+      .map(({ oldest }) => oldest);
     const [oldest] = bounds.sort(newestFirst);
     return step.from.length > 0 || oldest === undefined ? step : { ...step, from: [`>=${oldest}`] };
   };
   const releases = known.toSorted((a, b) => newestFirst(a.version, b.version));
   const steps: UpgradeStep[] = [];
   const named = (version: string): UpgradeStep =>
-    releases.find((one) => matches(one.version, version)) ?? { version, from: [] };
+    releases.find((one) => matches(one.version, version, scheme)) ?? { version, from: [] };
   const before = (next: UpgradeStep): UpgradeStep | undefined =>
     [...releases, ...next.from.map(baseOf).map(named)]
-      .filter(({ version }) => accepts(next, version) && (compareVersions(version, next.version) ?? -1) <= 0)
+      .filter(
+        ({ version }) => accepts(next, version, scheme) && (compareVersions(version, next.version, scheme) ?? -1) <= 0,
+      )
       .map(withPreset)
       // A release with the same requirement brings a node no closer.
       .find(({ version, from }) => steps.every((step) => step.version !== version && `${step.from}` !== `${from}`));
@@ -82,28 +89,31 @@ export function sourceRuleOf(
     steps.push(step);
     step = step.from.length === 0 ? undefined : before(step);
   }
-  return { steps, ...(target.from.length === 0 && { comparableOnly: true }) };
+  return { steps, ...(target.from.length === 0 && { comparableOnly: true }), ...(scheme && { scheme }) };
 }
 
 /** The releases that lead from a version to the target, which is the last; empty if none are known to. */
-function pathFrom(version: string, steps: readonly UpgradeStep[]): string[] {
-  const first = steps.findIndex((step) => accepts(step, version));
+function pathFrom(version: string, steps: readonly UpgradeStep[], scheme: VersionScheme | undefined): string[] {
+  const first = steps.findIndex((step) => accepts(step, version, scheme));
   const path = steps.slice(0, first + 1).map((step) => step.version);
-  return path.some((one) => (compareVersions(one, version) ?? 1) < 0) ? [] : path.reverse();
+  return path.some((one) => (compareVersions(one, version, scheme) ?? 1) < 0) ? [] : path.reverse();
 }
 
 /**
  * Why a node may not be upgraded from its version; null if it may.
  * @param version null if unknown
  */
-export function sourceRefusal(version: string | null, { steps, comparableOnly }: SourceRule): Reason | null {
+export function sourceRefusal(version: string | null, { steps, comparableOnly, scheme }: SourceRule): Reason | null {
   const [target] = steps;
   if (target === undefined) return null;
-  if (comparableOnly && compareVersions(version ?? '', target.version) === null) return null;
+  if (comparableOnly && compareVersions(version ?? '', target.version, scheme) === null) return null;
   // Another build or config of the version that runs migrates nothing.
-  if (version !== null && (accepts(target, version) || bareVersion(version) === bareVersion(target.version)))
+  if (
+    version !== null &&
+    (accepts(target, version, scheme) || versionKey(version, scheme) === versionKey(target.version, scheme))
+  )
     return null;
-  const path = version === null ? [] : pathFrom(version, steps);
+  const path = version === null ? [] : pathFrom(version, steps, scheme);
   return reason('source_version_mismatch', {
     running: version ?? 'an unknown version',
     version: target.version,

@@ -1,11 +1,14 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { forkOfRelease, type KnownFork } from '../../fork/known-fork.ts';
+import { checkpointPolicy } from '../../plan/checkpoint-policy.ts';
 import { whyNotComparable } from '../../release-watch/fleet-versions.ts';
 import { componentReleases, wantedReleases } from '../../release-watch/wanted-releases.ts';
 import { compareBaseVersions, compareVersions } from './compare-versions.ts';
 import { findDowngrade } from './downgrade.ts';
 import { publishedRelease } from './github-release.ts';
 import { latestRelease } from './latest-release.ts';
+import { sourceRefusal, sourceRuleOf } from './upgrade-path.ts';
 import { publishedVersion, reportedVersion, type VersionScheme, versionKey } from './version-scheme.ts';
 import { versionStep } from './version-step.ts';
 
@@ -68,4 +71,58 @@ it.each<[string, string, VersionScheme, string]>([
 it('says that nodes on a retired line miss the current releases', () => {
   const fleet = { versions: ['v1.0.1'], platforms: [] };
   expect(whyNotComparable('cometbft', ['v0.40.0'], fleet, { retired: ['1.0'] })).toContain('retired');
+});
+
+const PREFIXED = { prefixes: ['mainnet', 'testnet'] };
+
+it.each([
+  ['v1.82.3', 'mainnet-v1.83.1'],
+  ['mainnet-v1.82.3', 'mainnet-v1.83.1'],
+  ['testnet-v1.82.2', 'testnet-v1.84.0'],
+])('a node on %s is offered only %s', (running, tag) => {
+  const releases = ['testnet-v1.84.0', 'mainnet-v1.83.1'].map((tag_name) => publishedRelease({ tag_name, assets: [] }));
+  expect(latestRelease(releases, '{version}', PREFIXED, running)?.tag).toBe(tag);
+  expect(wantedReleases(componentReleases(releases, '{version}'), [running], false, PREFIXED)).toMatchObject([
+    { version: tag },
+  ]);
+});
+
+it.each([
+  ['v1.21.2', 'stable2512-2', true],
+  ['v1.21.2', '>=stable2512-1', true],
+  ['stable2512-2', '1.21.x', true],
+  ['v1.21.0', '>=stable2512-1', false],
+])('a node on %s meets upgrades_from %s: %s', (running, pattern, meets) => {
+  const rule = sourceRuleOf({ version: 'stable2603', from: [pattern] }, [], [], NAMED);
+  expect(rule !== null && sourceRefusal(running, rule) === null).toBe(meets);
+});
+
+it.each([
+  ['v1.22.0', 'version'],
+  ['stable2603-1', 'later_version'],
+  ['stable2512-3', undefined],
+])('the evidence that %s contains the fork of stable2603 is %s', (version, evidence) => {
+  const fork: KnownFork = {
+    id: 'a',
+    plan: null,
+    height: 100,
+    authority: 'operator',
+    versions: ['stable2603'],
+    checksums: [],
+    scheme: NAMED,
+  };
+  expect(forkOfRelease({ version, checksums: [], running: ['v1.21.2'] }, [fork])?.evidence).toBe(evidence);
+});
+
+it.each([
+  ['stable2512-3', undefined],
+  ['stable2603', 'auto'],
+])('the checkpoint mode from v1.21.2 to %s is %s', (to, mode) => {
+  const preset = {
+    chain_data: { paths: ['db'], downgrade_damages_data: true },
+    releases: { versions: NAMED },
+  } as const;
+  expect(
+    checkpointPolicy({ migrationType: 'none', isFork: false, manifest: {}, preset, from: 'v1.21.2', to })?.mode,
+  ).toBe(mode);
 });

@@ -8,12 +8,16 @@ export interface VersionScheme {
   readonly names?: Readonly<Record<string, string>> | undefined;
   /** The suffixes of networks that have releases of their own. */
   readonly networks?: readonly string[] | undefined;
+  /** The networks that begin its tags, as in `mainnet-v1.2.3`. A node that reports only numbers follows the first. */
+  readonly prefixes?: readonly string[] | undefined;
   /** From this major version on, releases have two numbers, although nodes report three. */
   readonly two_numbers_from?: number | undefined;
 }
 
-/** A version as nodes report it: `1.21.2` for `stable2512-2`. Any other text stays as it is. */
-export function reportedVersion(version: string, { names = {} }: VersionScheme = {}): string {
+/** A version as nodes report it: `1.21.2` for `stable2512-2`, or `v1.2.3` for `mainnet-v1.2.3`. Any other text stays as it is. */
+export function reportedVersion(version: string, { names = {}, prefixes = [] }: VersionScheme = {}): string {
+  const prefix = prefixes.find((one) => version.startsWith(`${one}-`));
+  if (prefix !== undefined) return version.slice(prefix.length + 1);
   const [, name = '', patch = '0', suffix = ''] = /^([^-]+)(?:-(\d{1,3}))?(-.*)?$/.exec(bareVersion(version)) ?? [];
   return Object.hasOwn(names, name) ? `${names[name]}.${patch}${suffix}` : version;
 }

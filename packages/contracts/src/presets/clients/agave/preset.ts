@@ -32,7 +32,8 @@ const agave: Preset = {
   timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 3600 },
   budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
   // From v3.0 on, the published archive has no validator, so operators build their own.
-  releases: {},
+  // From v4.0 on, the releases for test networks are tagged as pre-releases.
+  releases: { versions: { listed_in: 'anza-xyz/agave' } },
   hazards: [
     'Do not restart a validator in its leader slots. Add a duty that runs "wait-for-restart-window".',
     'Run it with --no-snapshot-fetch during an upgrade.',

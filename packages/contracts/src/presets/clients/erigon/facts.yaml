@@ -1,12 +1,16 @@
 read:
-  source: release addresses in its users' files
+  source: the packaging dates in nix-community/ethereum.nix@4e6ce0ae of 2026-08-22, and undated tags in its users' files
   on: 2026-12-27
 tags:
   v3.8.2: null
-  v3.5.1: null
-  v3.3.9: null
-  v3.0.12: null
+  v3.5.5: 2026-08-14
+  v3.5.4: 2026-07-29
+  v3.5.3: 2026-07-24
+  v3.5.2: 2026-07-14
+  v3.5.1: 2026-07-11
+  v3.5.0: 2026-06-26
   v3.0.0-rc3: null
+  2.60.7: null
   v2022.02.04: null
 latest: v3.8.2
 files:

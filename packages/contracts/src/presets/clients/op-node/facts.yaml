@@ -1,20 +1,17 @@
 read:
-  source: ethereum-optimism/optimism@d317e96c2a of 2024-10-25
+  source: the packaging dates in nix-community/ethereum.nix@4e6ce0ae of 2026-08-22, its Go module, and ethereum-optimism/optimism@d317e96c2a
   on: 2026-12-27
 tags:
+  v1.19.6: 2026-09-04
+  op-node/v1.19.5: 2026-08-20
+  op-node/v1.19.4: 2026-07-31
+  op-node/v1.19.3: 2026-07-21
+  op-node/v1.19.0: 2026-06-02
   proofs-tools/v1.0.0-alpha.14: 2024-10-23
-  proofs-tools/v1.0.0-alpha.13: 2024-10-23
-  proofs-tools/v1.0.0-alpha.12: 2024-10-23
   op-deployer/v0.0.2: 2024-10-22
-  proofs-tools/v1.0.0-alpha.11: 2024-10-23
-  op-deployer/v0.0.1-rc.0: 2024-10-18
-  proofs-tools/v1.0.0-alpha.10: 2024-10-17
-  op-conductor/v0.1.0-rc.1: 2024-10-16
   op-node/v1.9.4: 2024-10-08
   op-node/v1.9.4-rc.3: 2024-10-08
-  v1.9.4: 2024-10-08
-  op-node/v1.9.3: 2024-09-25
-latest: op-node/v1.9.4
+latest: op-node/v1.19.5
 answers:
   healthy:
     optimism_syncStatus:

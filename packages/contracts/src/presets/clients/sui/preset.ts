@@ -19,7 +19,11 @@ const sui: Preset = {
   timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 900 },
   budgets: { acquire_seconds: 1800, stop_seconds: 180, start_seconds: 60 },
   // Each network has its own releases, so a version is a whole tag such as mainnet-v1.45.3.
-  releases: { tag: '{version}', image: 'mysten/sui-node:{version}' },
+  releases: {
+    tag: '{version}',
+    image: 'mysten/sui-node:{version}',
+    versions: { listed_in: 'MystenLabs/sui', prefixes: ['mainnet', 'testnet', 'devnet'] },
+  },
   hazards: ["After the network's protocol version has risen, an older binary cannot run, which prevents a rollback."],
 };
 
