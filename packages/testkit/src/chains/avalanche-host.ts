@@ -1,7 +1,11 @@
+import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { Host } from '../host-lab/lab-host.ts';
 import { type ChainBinary, ensureBinary, type GoProgram } from './go-binaries.ts';
 
+const VERSION = 'v1.13.5';
 const AVALANCHEGO: GoProgram = {
   name: 'AvalancheGo',
   module: 'github.com/ava-labs/avalanchego/main',
@@ -39,12 +43,24 @@ WantedBy=multi-user.target
 
 /** The test account that every local network funds. Its key is published in AvalancheGo's source. */
 const ACCOUNT = '0x8db97C7cEcE249c2b98bDC0226Cc4C2A57BF52FC';
-const PUBLISHED_KEY = '56289e99c94b6912bfc12adc093c9b51124f0dc54ac7a766b2bc5ccf558d8027';
+
+async function publishedKey(): Promise<string> {
+  const { stdout } = await promisify(execFile)('go', [
+    'mod',
+    'download',
+    '-json',
+    `github.com/ava-labs/avalanchego@${VERSION}`,
+  ]);
+  const file = join(JSON.parse(stdout).Dir, 'genesis/genesis_local.go');
+  const key = new RegExp(`([0-9a-f]{64}) => ${ACCOUNT}`).exec(await readFile(file, 'utf8'))?.[1];
+  if (key === undefined) throw new Error(`${file} no longer names the key of ${ACCOUNT}`);
+  return key;
+}
 
 /** The C-Chain makes a block only for a transaction. The node forgets the account at each restart. */
-const SENDER = `while sleep 3; do
+const sender = (key: string): string => `while sleep 3; do
   ${call('eth_sendTransaction', { from: ACCOUNT, to: ACCOUNT })} | grep -q result && continue
-  ${call('personal_importRawKey', PUBLISHED_KEY, '')}
+  ${call('personal_importRawKey', key, '')}
   ${call('personal_unlockAccount', ACCOUNT, '', 0)}
 done`;
 
@@ -55,7 +71,7 @@ function call(method: string, ...params: readonly unknown[]): string {
 
 /** Builds it unless it is cached. @throws BuildError when Go is missing or the build fails */
 export function ensureAvalanchego(): Promise<ChainBinary> {
-  return ensureBinary(AVALANCHEGO, 'v1.13.5');
+  return ensureBinary(AVALANCHEGO, VERSION);
 }
 
 /** Starts AvalancheGo with a config file, as its installer does, and a sender of transactions. */
@@ -65,7 +81,7 @@ export async function runAvalanchego(host: Host): Promise<void> {
   await host.writeFile('/etc/avalanchego/chains/C/config.json', JSON.stringify(C_CHAIN_CONFIG));
   await host.writeFile('/etc/systemd/system/avalanchego.service', UNIT_FILE);
   await host.sh('systemctl daemon-reload; systemctl enable -q --now avalanchego');
-  await host.writeFile('/opt/sender.sh', SENDER);
+  await host.writeFile('/opt/sender.sh', sender(await publishedKey()));
   await host.must('systemd-run', '--unit', 'sender', 'sh', '/opt/sender.sh');
 }
 
