@@ -1,7 +1,7 @@
 import { runAgainst } from '@hoodcloud/cli/testing/cli-run';
 import type { NodeLogs } from '@hoodcloud/contracts/http/node-monitoring';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
-import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { readNodeLogs } from '@hoodcloud/controlplane/commands/node-logs';
 import type { Database } from '@hoodcloud/controlplane/db/database';
@@ -10,7 +10,7 @@ import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-
 import { componentReport } from '@hoodcloud/controlplane/testing/gateway/wire-agent';
 import { chainHealth } from '@hoodcloud/controlplane/testing/health/health-fixture';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { insertArmedFork, insertObservedRollout, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';
 import { insertNode } from '@hoodcloud/testkit/rows';
 import { setSigning } from '@hoodcloud/testkit/signing-rows';

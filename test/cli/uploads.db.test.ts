@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { UploadView } from '@hoodcloud/contracts/http/uploads';
+import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
 import { MAX_STORED_BYTES } from '@hoodcloud/domain/release/stored-file';
 import { GpgSigner } from '@hoodcloud/testkit/gpg-signer';
 import { manifestSigner } from '@hoodcloud/testkit/manifest-signer';

@@ -19,7 +19,7 @@ export const MUTANTS = [
   {
     name: 'two-rollouts-on-one-node',
     guarantee: 'Two rollouts never change a node at the same time.',
-    file: `${DOMAIN}/rollout/gates/node-busy.ts`,
+    file: `${DOMAIN}/rollout/gates/node-gates.ts`,
     find: 'if (other === null) return OPEN;',
     replace: 'if (other !== row.nodeId) return OPEN;',
     test: `${DOMAIN}/rollout/gates/start-gates.test.ts`,
@@ -195,7 +195,7 @@ export const MUTANTS = [
   {
     name: 'halted-chain-ignored',
     guarantee: 'No further node is stopped while the chain is halted.',
-    file: `${DOMAIN}/rollout/gates/chain-halted.ts`,
+    file: `${DOMAIN}/rollout/gates/chain-gates.ts`,
     find: 'isHalted(chain, context.now) ?',
     replace: 'false ?',
     test: `${DOMAIN}/rollout/gates/start-gates.test.ts`,

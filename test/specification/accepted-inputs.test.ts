@@ -2,16 +2,16 @@ import { ConfigDocument } from '@hoodcloud/agent/config-edits/formats/config-doc
 import { readConfigEdit } from '@hoodcloud/agent/upgrade/record/read-config-edits';
 import { configEditsSchema, wireConfigEdit } from '@hoodcloud/contracts/files/config-edit';
 import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
-import { appliedDocumentSchema } from '@hoodcloud/contracts/http/applied-document';
-import { freezeSchema } from '@hoodcloud/contracts/policies/freeze';
+import { appliedDocumentSchema } from '@hoodcloud/contracts/http/policies';
 import {
+  freezeSchema,
   storedMaintenanceWindowSchema,
   storedWeeklyWindowSchema,
   timeZoneSchema,
   weeklyWindowSchema,
-} from '@hoodcloud/contracts/policies/maintenance-window';
+} from '@hoodcloud/contracts/policies/policy-specs';
 import type { ConfigEdit } from '@hoodcloud/contracts/wire/agent-v1';
-import { ownWindowHolds, policyWindowHolds } from '@hoodcloud/domain/rollout/gates/maintenance-window';
+import { ownWindowHolds, policyWindowHolds } from '@hoodcloud/domain/rollout/gates/time-gates';
 import { WEEKDAYS } from '@hoodcloud/domain/time/weekly-window';
 import { zoneTime } from '@hoodcloud/domain/time/zone-time';
 import fc from 'fast-check';

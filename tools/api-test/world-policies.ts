@@ -1,4 +1,4 @@
-import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/http/policy-kinds';
+import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/http/policies';
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
 import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';

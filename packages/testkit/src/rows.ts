@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/http/policy-kinds';
+import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/http/policies';
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import type { NodesTable, RolloutNodesTable, RolloutsTable } from '@hoodcloud/controlplane/db/generated/tables';
 import { json } from '@hoodcloud/controlplane/db/json';

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { disruptionBudgetSchema } from '@hoodcloud/contracts/policies/disruption-budget';
+import { disruptionBudgetSchema } from '@hoodcloud/contracts/policies/policy-specs';
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/json';
 import type { FailureClass } from '@hoodcloud/domain/attempt/failure-class';

@@ -8,7 +8,7 @@ import { readCalendar } from '@hoodcloud/cli/freezes/read-calendar';
 import { readSource } from '@hoodcloud/cli/imports/read-source';
 import { chainProfileSchema } from '@hoodcloud/contracts/files/chain-profile';
 import { parseYamlDocuments, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
-import { appliedDocumentSchema } from '@hoodcloud/contracts/http/applied-document';
+import { appliedDocumentSchema } from '@hoodcloud/contracts/http/policies';
 import { GoTemplateRenderer } from '@hoodcloud/controlplane/config-rendering/go-template-renderer';
 import { compileHealthExpression } from '@hoodcloud/controlplane/manifests/health-expression';
 import { readChecksumList } from '@hoodcloud/domain/release/import/checksum-list';

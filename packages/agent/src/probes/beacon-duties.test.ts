@@ -1,4 +1,4 @@
-import { blockingDuty } from '@hoodcloud/domain/node/duty-windows';
+import { blockingDuty } from '@hoodcloud/domain/node/node-duty';
 import { BeaconMock, validatorKey } from '@hoodcloud/testkit/chains/beacon-mock';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
 import type { ProbeResponse } from '@hoodcloud/domain/health/probe-value';
-import type { DutyWindow } from '@hoodcloud/domain/node/duty-windows';
+import type { DutyWindow } from '@hoodcloud/domain/node/node-duty';
 import { type BeaconApi, BeaconFailure, type ChainClock } from './beacon-api.ts';
 import { listIn, numberAt } from './json-fields.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { type Probe, ProbeSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { type JsonAnswer, type JsonRequest, JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { EndpointConfig } from '../config/probe-fields.ts';

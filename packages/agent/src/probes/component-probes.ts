@@ -1,5 +1,5 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
-import { DEFAULT_PROBE_TIMEOUT_MS, NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { DEFAULT_PROBE_TIMEOUT_MS, NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf, matchingSeries, parseSeriesSelector } from '@hoodcloud/domain/health/series-selector';
 import type { EndpointConfig, ProbeFields } from '../config/probe-fields.ts';
 import { type ProbeReading, probeName, runProbe } from './json-probe.ts';

@@ -1,5 +1,4 @@
-import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/json-path';
-import { numberOf, type ProbeResponse } from '@hoodcloud/domain/health/probe-value';
+import { numberOf, type ProbeResponse, parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
 import { ProbeFailure } from './http-exchange.ts';
 import { statusFailure } from './json-request.ts';
 

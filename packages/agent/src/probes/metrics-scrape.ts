@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { DEFAULT_PROBE_TIMEOUT_MS, MAX_SERIES } from '@hoodcloud/domain/health/probe-limits';
+import { DEFAULT_PROBE_TIMEOUT_MS, MAX_SERIES } from '@hoodcloud/domain/health/probe-value';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { causeOf, ProbeFailure, send } from './http-exchange.ts';
 import { type MetricSample, parseSample } from './prometheus-text.ts';

@@ -1,5 +1,5 @@
 import type { MetricsWanted, SyncVerdict } from '@hoodcloud/contracts/wire/agent-v1';
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import { judgePace } from '@hoodcloud/domain/node/rotation';
 import { selectSamples } from '../probes/component-probes.ts';

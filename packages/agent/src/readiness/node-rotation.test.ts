@@ -12,7 +12,7 @@ import {
   Operation,
   Outcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
-import { rollbackHooks } from '@hoodcloud/domain/state/rollback-hooks';
+import { rollbackHooks } from '@hoodcloud/domain/state/vendor-hook';
 import { until } from '@hoodcloud/testkit/until';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';

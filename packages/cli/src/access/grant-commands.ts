@@ -1,5 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { CreateScopeGrantInput, ScopeGrantView } from '@hoodcloud/contracts/http/scope-grants';
+import type { CreateScopeGrantInput, ScopeGrantView } from '@hoodcloud/contracts/http/scopes';
 import { SCOPES, type Scope } from '@hoodcloud/contracts/http/scopes';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';

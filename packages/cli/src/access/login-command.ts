@@ -1,8 +1,8 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import { credentialsPath } from '@hoodcloud/contracts/files/credentials-path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { IdentityView } from '@hoodcloud/contracts/http/identity';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import type { IdentityView } from '@hoodcloud/contracts/http/scopes';
 import type { Command } from 'commander';
 import { ApiClient } from '../api/api-client.ts';
 import type { Act, CommandIo, GlobalOptions } from '../command/command-io.ts';

@@ -1,7 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { AppliedDocument } from '@hoodcloud/contracts/http/applied-document';
 import type { ChainView } from '@hoodcloud/contracts/http/chains';
-import type { PolicyView, PutPolicyInput } from '@hoodcloud/contracts/http/policies';
+import type { AppliedDocument, PolicyView, PutPolicyInput } from '@hoodcloud/contracts/http/policies';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import type { ApiClient } from '../api/api-client.ts';
 import { allPages } from '../api/api-client.ts';

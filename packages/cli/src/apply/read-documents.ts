@@ -2,7 +2,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
 import { FileFormatError, parseYamlDocuments, type YamlPart } from '@hoodcloud/contracts/files/yaml-file';
-import { type AppliedDocument, appliedDocumentSchema } from '@hoodcloud/contracts/http/applied-document';
+import { type AppliedDocument, appliedDocumentSchema } from '@hoodcloud/contracts/http/policies';
 import { UsageError } from '../core/cli-error.ts';
 
 /**

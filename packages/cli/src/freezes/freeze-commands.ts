@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { PolicyView } from '@hoodcloud/contracts/http/policies';
-import type { Freeze } from '@hoodcloud/contracts/policies/freeze';
+import type { Freeze } from '@hoodcloud/contracts/policies/policy-specs';
 import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import type { Command } from 'commander';
 import { allPages } from '../api/api-client.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readRegistryEntries } from '@hoodcloud/domain/release/import/cosmos-registry';
 import { isKnownPlatform } from '@hoodcloud/domain/release/import/platform-name';
 import { draftOutlook, withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
-import { registryDraft } from '@hoodcloud/domain/release-watch/registry-draft';
+import { registryDraft } from '@hoodcloud/domain/release-watch/registry-announcements';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';

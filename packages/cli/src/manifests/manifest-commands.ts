@@ -12,8 +12,8 @@ import { type MinisignKey, minisignKey, whyNotMinisigned } from '@hoodcloud/cont
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
-import { imagePinned } from '@hoodcloud/domain/rollout/validation/artifact-rules';
 import { certainRefusals } from '@hoodcloud/domain/rollout/validation/host-refusals';
+import { imagePinned } from '@hoodcloud/domain/rollout/validation/rollout-rules';
 import { Argument, type Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { UsageError } from '../core/cli-error.ts';

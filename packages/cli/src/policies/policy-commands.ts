@@ -1,6 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { PolicyView } from '@hoodcloud/contracts/http/policies';
-import { POLICY_SPECS } from '@hoodcloud/contracts/http/policy-kinds';
+import { POLICY_SPECS } from '@hoodcloud/contracts/http/policies';
 import { freezeStateText, managedByText, policyText } from '@hoodcloud/contracts/http/policy-text';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import { type Command, Option } from 'commander';

@@ -8,7 +8,7 @@ import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
 import { nodeTypeFields } from '@hoodcloud/domain/node/node-types';
 import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import type { WeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
-import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window-text';
+import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ApiClient } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';

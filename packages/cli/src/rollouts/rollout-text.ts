@@ -1,4 +1,4 @@
-import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
+import type { ForkProgress } from '@hoodcloud/contracts/http/fork';
 import type { RolloutBatchesView, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import { missedText, watchedText } from '@hoodcloud/contracts/http/signing-text';

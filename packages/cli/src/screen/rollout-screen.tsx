@@ -1,7 +1,7 @@
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import { batchName, nextStep, thresholdText } from '@hoodcloud/contracts/http/view-text';
 import { type ReactNode, useMemo, useSyncExternalStore } from 'react';
 import { renderEvent } from '../output/event-text.ts';

@@ -1,5 +1,6 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import {
   missedText,
   SIGNING_LABELS,
@@ -7,7 +8,6 @@ import {
   signingGrids,
   watchedText,
 } from '@hoodcloud/contracts/http/signing-text';
-import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import { nodeBatchName, nodeMessagesOf, progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { medianOf } from '@hoodcloud/domain/health/agreement';
 import { TURNS_KEPT } from '@hoodcloud/domain/signing/turns';

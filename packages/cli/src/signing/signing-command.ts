@@ -1,6 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import { reportsSigning } from '@hoodcloud/contracts/http/signing-text';
-import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import type { Command } from 'commander';
 import type { ApiClient } from '../api/api-client.ts';
 import { nullIfMissing } from '../api/problem.ts';

@@ -1,4 +1,4 @@
-import type { SigningView } from '@hoodcloud/contracts/http/signing';
+import type { SigningView, ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import {
   CELL_LABELS,
   type Cell,
@@ -15,7 +15,6 @@ import {
   UNREPORTED,
   validatorTotal,
 } from '@hoodcloud/contracts/http/signing-text';
-import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { renderTable } from '../output/table.ts';
 

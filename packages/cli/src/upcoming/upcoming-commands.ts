@@ -1,7 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
-import { isPrepared } from '@hoodcloud/contracts/http/upcoming-readiness';
+import { isPrepared } from '@hoodcloud/contracts/http/upcoming-manifests';
 import { UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/api-client.ts';

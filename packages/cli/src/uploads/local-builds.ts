@@ -5,8 +5,7 @@ import { openKeyring, readContents } from '@hoodcloud/agent/runtime/artifacts/ho
 import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manifests';
 import type { Keyring } from '@hoodcloud/contracts/signature/keyring';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
-import { builtPlatforms } from '@hoodcloud/domain/release/find/built-platform';
-import { type DownloadContents, findBinary } from '@hoodcloud/domain/release/find/choose-member';
+import { builtPlatforms, type DownloadContents, findBinary } from '@hoodcloud/domain/release/find/choose-member';
 import type { ArtifactSignature, ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 import type { CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';

@@ -1,5 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { UploadView } from '@hoodcloud/contracts/http/uploads';
+import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { parseUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';

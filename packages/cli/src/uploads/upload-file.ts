@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { UploadView } from '@hoodcloud/contracts/http/uploads';
+import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { MAX_STORED_BYTES, type UploadAddress, uploadName, uploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { ApiError } from '../api/problem.ts';

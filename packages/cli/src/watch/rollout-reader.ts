@@ -2,7 +2,7 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import type { ApiClient } from '../api/api-client.ts';
 import { allPages } from '../api/api-client.ts';

@@ -1,4 +1,4 @@
-import { MAX_PROBE_TIMEOUT_MS } from '@hoodcloud/domain/health/probe-limits';
+import { MAX_PROBE_TIMEOUT_MS } from '@hoodcloud/domain/health/probe-value';
 import { parseSeriesSelector, SELECTOR_SYNTAX } from '@hoodcloud/domain/health/series-selector';
 import { parseShare } from '@hoodcloud/domain/policy/quorum-facts';
 import { parseAllowedOrigin } from '@hoodcloud/domain/release/allowed-origin';

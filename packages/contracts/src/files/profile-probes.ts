@@ -1,5 +1,4 @@
-import { JSON_PATH_SYNTAX, parseJsonPath } from '@hoodcloud/domain/health/json-path';
-import { PROBE_VALUE_TYPES } from '@hoodcloud/domain/health/probe-value';
+import { JSON_PATH_SYNTAX, PROBE_VALUE_TYPES, parseJsonPath } from '@hoodcloud/domain/health/probe-value';
 import { z } from 'zod';
 
 const MAX_PROBES = 8;

@@ -8,11 +8,12 @@ import { containerChangeSchema } from './container-change.ts';
 import {
   archiveMemberSchema,
   checksumSchema,
+  configConflicts,
   platformArtifactsSchema,
+  releaseConflicts,
   releaseFilesSchema,
 } from './manifest-artifacts.ts';
 import { manifestForkSchema } from './manifest-fork.ts';
-import { configConflicts, releaseConflicts } from './manifest-rules.ts';
 import { artifactSignatureSchema } from './signatures.ts';
 import { vendorHooksSchema } from './vendor-hook.ts';
 

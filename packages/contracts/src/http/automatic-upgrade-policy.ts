@@ -1,4 +1,4 @@
-import { RELEASE_STEPS } from '@hoodcloud/domain/release/find/version-step';
+import { RELEASE_STEPS } from '@hoodcloud/domain/release/find/compare-versions';
 import { DURATION_PATTERN } from '@hoodcloud/domain/time/duration-text';
 import { z } from 'zod';
 import { createRolloutSchema } from './rollout-requests.ts';

@@ -1,4 +1,4 @@
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { DRIFT_TEXTS } from '@hoodcloud/domain/health/version-drift';
 import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import type { NodeComponentView, NodeDetail, NodeView } from './nodes.ts';

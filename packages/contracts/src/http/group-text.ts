@@ -1,5 +1,5 @@
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
+import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window';
 import type { ComponentProgress, RolloutGroupView } from './rollout-groups.ts';
 
 /** A group component's readiness, e.g. `staged on 4 of 5, 1 not ready`; null if it is not being staged. */

@@ -1,5 +1,4 @@
-import type { HealthClass } from '@hoodcloud/domain/node/health-class';
-import { HEALTH_CLASSES } from '@hoodcloud/domain/node/health-class';
+import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/node-health';
 import type { AttentionView, ChainSummary, HealthCounts } from './overview.ts';
 
 /** The label of each kind of item that needs an operator. */

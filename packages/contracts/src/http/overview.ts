@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { reasonSchema, severitySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { chainSchema } from './chains.ts';
+import { signingCountsSchema } from './signing.ts';
 import { upcomingUpgradeSchema } from './upcoming.ts';
-import { signingCountsSchema } from './validators.ts';
 
 const count = z.number().int();
 const chainId = z.string().describe('The ID of the chain, as in its `profile.yaml`.');

@@ -7,8 +7,30 @@ import {
   timestampSchema,
   uuidSchema,
 } from '../common/fields.ts';
-import { policyNameSchema } from '../policies/policy-name.ts';
-import { POLICY_SPECS, type PolicyKind } from './policy-kinds.ts';
+import {
+  disruptionBudgetSchema,
+  freezeSchema,
+  maintenanceWindowSchema,
+  policyNameSchema,
+} from '../policies/policy-specs.ts';
+import { automaticUpgradeSchema } from './automatic-upgrade-policy.ts';
+import { createRolloutSchema } from './rollout-requests.ts';
+
+/** The schema of each kind of policy. */
+export const POLICY_SPECS = {
+  disruption_budget: disruptionBudgetSchema,
+  maintenance_window: maintenanceWindowSchema,
+  freeze: freezeSchema,
+  automatic_upgrade: automaticUpgradeSchema,
+} as const;
+export type PolicyKind = keyof typeof POLICY_SPECS;
+export type PolicySpec<Kind extends PolicyKind> = z.infer<(typeof POLICY_SPECS)[Kind]>;
+
+/** A stored policy. */
+export interface NamedPolicy<Kind extends PolicyKind> {
+  readonly name: string;
+  readonly spec: PolicySpec<Kind>;
+}
 
 const POLICY_KINDS = Object.keys(POLICY_SPECS) as [PolicyKind, ...PolicyKind[]];
 const kindSchema = z.enum(POLICY_KINDS);
@@ -123,3 +145,21 @@ export const rolloutOverridesSchema = z
   })
   .meta({ id: 'RolloutOverrides' });
 export type RolloutOverrides = z.infer<typeof rolloutOverridesSchema>;
+
+const document = <Kind extends string, Spec extends z.ZodType>(kind: Kind, spec: Spec) =>
+  z.strictObject({
+    kind: z.literal(kind).describe('What the document defines, which determines the fields of `spec`.'),
+    name: policyNameSchema.describe('Identifies the object among those of its kind.'),
+    spec: spec.describe('The desired state of the object.'),
+  });
+
+/** One document of `hoodctl apply -f`: a policy, a rollout to be created once, or the expected settings of a chain. */
+export const appliedDocumentSchema = z.discriminatedUnion('kind', [
+  document('disruption_budget', disruptionBudgetSchema),
+  document('maintenance_window', maintenanceWindowSchema),
+  document('freeze', freezeSchema),
+  document('automatic_upgrade', automaticUpgradeSchema),
+  document('rollout', createRolloutSchema.omit({ name: true })),
+  document('chain', z.record(z.string(), z.unknown())),
+]);
+export type AppliedDocument = z.infer<typeof appliedDocumentSchema>;

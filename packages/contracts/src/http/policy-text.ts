@@ -1,9 +1,7 @@
 import type { PolicyScope } from '@hoodcloud/domain/policy/policy-scope';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
-import type { DisruptionBudget } from '../policies/disruption-budget.ts';
-import type { Freeze } from '../policies/freeze.ts';
-import type { MaintenanceWindow } from '../policies/maintenance-window.ts';
+import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window';
+import type { DisruptionBudget, Freeze, MaintenanceWindow } from '../policies/policy-specs.ts';
 import type { AutomaticUpgrade } from './automatic-upgrade-policy.ts';
 import type { PolicyView, RolloutOverrides } from './policies.ts';
 

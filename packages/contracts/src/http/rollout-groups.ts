@@ -11,10 +11,9 @@ import {
   timestampSchema,
   uuidSchema,
 } from '../common/fields.ts';
-import { storedWeeklyWindowSchema } from '../policies/maintenance-window.ts';
-import { batchOrderFields } from './batch-order.ts';
+import { storedWeeklyWindowSchema } from '../policies/policy-specs.ts';
 import { fieldErrorSchema } from './problem.ts';
-import { optionInheritedFields } from './rollout-options.ts';
+import { batchOrderFields, optionInheritedFields } from './rollout-options.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { controlRequestSchema, createRolloutSchema } from './rollout-requests.ts';
 import { rolloutSchema } from './rollout-views.ts';

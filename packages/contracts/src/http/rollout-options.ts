@@ -1,5 +1,7 @@
-import { LATE_NODE_POLICIES } from '@hoodcloud/domain/rollout/snapshot/late-node-policy';
+import { LATE_NODE_POLICIES } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { z } from 'zod';
+import { uuidSchema } from '../common/fields.ts';
+import { policyScopeSchema } from '../policies/policy-specs.ts';
 
 interface RolloutOption {
   /** The flag of `hoodctl rollout create`, with its argument. */
@@ -130,3 +132,75 @@ export type RolloutOptions = z.infer<z.ZodObject<typeof optionViewFields>>;
 export function optionsOf(source: { readonly [N in Name]?: RolloutOptions[N] | undefined }): RolloutOptions {
   return mapOptions((option, name) => source[name] ?? option.default ?? null);
 }
+
+const size = z.number().int().min(1).max(100_000);
+
+/** The schema of the domain's `NamedBatch`. */
+const namedBatchSchema = z
+  .strictObject({
+    selector: policyScopeSchema.describe(
+      'The nodes that the batch selects from. Without `count` or `percent`, it takes all of them.',
+    ),
+    count: size.optional().describe('The maximum number of nodes in the batch. Cannot be combined with `percent`.'),
+    percent: z
+      .number()
+      .gt(0)
+      .max(100)
+      .optional()
+      .describe('The percentage of the matching nodes to take, rounded up. Cannot be combined with `count`.'),
+  })
+  .meta({ id: 'NamedBatch' });
+
+/** The fields of a rollout that set the order of its nodes (the domain's `BatchOrder`). */
+export const batchOrderFields = {
+  canary_node_ids: z
+    .array(uuidSchema)
+    .min(1)
+    .max(1000)
+    .optional()
+    .describe('The nodes to use as canaries. If omitted, `canary_size` nodes are chosen at random.'),
+  canary_selector: policyScopeSchema
+    .optional()
+    .describe('The nodes that canaries are chosen from. If omitted, any node may be chosen.'),
+  batches: z
+    .array(namedBatchSchema)
+    .min(1)
+    .max(100)
+    .optional()
+    .describe('Explicit batches, in order. Nodes that none of them selects come last.'),
+  ramp: z
+    .strictObject({
+      start: size.default(1).describe('The number of nodes in the first batch. Default: 1.'),
+      factor: z
+        .number()
+        .gt(1)
+        .max(100)
+        .default(2)
+        .describe('Each batch is this many times larger than the previous one. Default: 2.'),
+      max: size.optional().describe('The largest batch size. If omitted, there is no limit.'),
+    })
+    .meta({ id: 'Ramp' })
+    .optional()
+    .describe('Batches that grow in size, instead of a fixed `batch_size`.'),
+} as const;
+
+export const batchOrderSchema = z.strictObject(batchOrderFields).meta({ id: 'BatchOrder' });
+export type BatchOrderView = z.infer<typeof batchOrderSchema>;
+
+const limit = z.number().int().min(0).max(100_000);
+
+/** How many failures of each class a rollout tolerates (`FailureClassLimits` of domain/failure-class.ts). */
+export const failureClassesSchema = z
+  .strictObject({
+    artifact: limit
+      .default(0)
+      .describe('Failures allowed in which the release could not be downloaded, verified or test-run. Default: 0.'),
+    infrastructure: limit
+      .default(3)
+      .describe(
+        'Failures allowed of the agent, disk or network, or by timeout. They do not ' +
+          'count toward `failure_threshold` or `max_failures`. Default: 3.',
+      ),
+    state: limit.default(0).describe('Failed rollbacks allowed. Each needs manual recovery. Default: 0.'),
+  })
+  .meta({ id: 'FailureClasses' });

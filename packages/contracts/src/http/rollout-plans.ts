@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { auditReasonSchema, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
-import { nodeTypeViewFields } from './node-type-fields.ts';
 import { fieldErrorSchema } from './problem.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { createRolloutSchema } from './rollout-requests.ts';
+import { nodeTypeViewFields } from './view-fields.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;

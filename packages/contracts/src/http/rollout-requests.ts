@@ -14,11 +14,8 @@ import { DURATION_PATTERN, parseDuration } from '@hoodcloud/domain/time/duration
 import { z } from 'zod';
 import { auditReasonSchema, timeInputSchema, uuidSchema } from '../common/fields.ts';
 import { upgradesFromSchema } from '../files/upgrade-manifest.ts';
-import { weeklyWindowSchema } from '../policies/maintenance-window.ts';
-import { policyNameSchema } from '../policies/policy-name.ts';
-import { batchOrderFields } from './batch-order.ts';
-import { failureClassesSchema } from './failure-classes.ts';
-import { optionRequestFields } from './rollout-options.ts';
+import { policyNameSchema, weeklyWindowSchema } from '../policies/policy-specs.ts';
+import { batchOrderFields, failureClassesSchema, optionRequestFields } from './rollout-options.ts';
 
 const MAX_HEALTH_WAIT_MS = 24 * 3_600_000;
 

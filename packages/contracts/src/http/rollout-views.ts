@@ -5,13 +5,11 @@ import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rol
 import { z } from 'zod';
 import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
-import { storedWeeklyWindowSchema } from '../policies/maintenance-window.ts';
-import { batchOrderSchema } from './batch-order.ts';
-import { failureClassesSchema } from './failure-classes.ts';
-import { forkProgressSchema } from './fork-progress.ts';
-import { nodeTypeViewFields } from './node-type-fields.ts';
-import { optionViewFields } from './rollout-options.ts';
+import { storedWeeklyWindowSchema } from '../policies/policy-specs.ts';
+import { forkProgressSchema } from './fork.ts';
+import { batchOrderSchema, failureClassesSchema, optionViewFields } from './rollout-options.ts';
 import { downgradeSchema } from './rollout-plan.ts';
+import { nodeTypeViewFields } from './view-fields.ts';
 
 /** The latest decision of `decideNext`. */
 export const waitingSchema = z.object({

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { SigningView } from './signing.ts';
+import type { SigningView, ValidatorView } from './signing.ts';
 import { missableText, missedShareText, missedText, signingGrids } from './signing-text.ts';
-import type { ValidatorView } from './validators.ts';
 
 function validator(turns: string, last_turn: number, differs: Partial<SigningView> = {}): ValidatorView {
   const known = { status: 'signing', summary: '', unit: 'block', identity: null, keys: 1, missable_blocks: 9 } as const;

@@ -3,8 +3,7 @@ import type { SigningStatus } from '@hoodcloud/domain/signing/signing';
 import { isSigned, MARKS, type Mark, TURNS_KEPT, type TurnUnit } from '@hoodcloud/domain/signing/turns';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { RolloutNodeView } from './rollout-node-views.ts';
-import type { MissedTurnsView, SigningView } from './signing.ts';
-import type { SigningCounts, ValidatorView } from './validators.ts';
+import type { MissedTurnsView, SigningCounts, SigningView, ValidatorView } from './signing.ts';
 
 /** In the order in which validators are listed. */
 export const SIGNING_LABELS: Readonly<Record<SigningStatus, string>> = {

@@ -15,3 +15,8 @@ export function listedManifests({ manifests }: Pick<UpcomingUpgradeView, 'manife
     node_types: manifests.filter((one) => one.upgrade_id === upgrade_id).map(({ node_type }) => node_type),
   }));
 }
+
+/** Whether an upgrade needs no more preparation, which is also true of one that concerns no node. */
+export function isPrepared({ prepared, nodes }: UpcomingUpgradeView): boolean {
+  return prepared || nodes.total === 0;
+}

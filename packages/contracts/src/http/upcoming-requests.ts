@@ -3,8 +3,9 @@ import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { ANNOUNCEMENT_STATUSES } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { z } from 'zod';
 import { auditReasonSchema, timeInputSchema } from '../common/fields.ts';
-import { platformArtifactsSchema } from '../files/manifest-artifacts.ts';
+import { checksumSchema, platformArtifactsSchema } from '../files/manifest-artifacts.ts';
 import { chainParamsSchema } from './chains.ts';
+import { upcomingQuerySchema } from './upcoming.ts';
 
 const reason = auditReasonSchema
   .optional()
@@ -120,3 +121,26 @@ export type DraftManifestView = z.infer<typeof draftManifestSchema>;
 export const dismissUpcomingSchema = z
   .strictObject({ reason })
   .meta({ id: 'DismissUpcoming', examples: [{ reason: 'we skip this release' }] });
+
+/** Body of `POST /upcoming-upgrades/{id}/accept-hash`. */
+export const acceptHashSchema = z
+  .strictObject({
+    checksums: z
+      .record(z.string().max(50), checksumSchema)
+      .optional()
+      .describe(
+        'The hashes that you accept, by platform, as a dry run showed them. If set, any other hash is refused. ' +
+          'Default: whatever is downloaded now.',
+      ),
+    reason: auditReasonSchema.optional().describe('Why you trust this download. Optional; recorded in the audit log.'),
+  })
+  .meta({ id: 'AcceptHash', examples: [{ reason: 'The maintainers confirmed the hash.' }] });
+export type AcceptHashRequest = z.infer<typeof acceptHashSchema>;
+
+/** Query of `GET /calendar.ics`. */
+export const calendarFeedQuerySchema = upcomingQuerySchema.pick({ chain_profile_id: true }).extend({
+  key: z
+    .string()
+    .optional()
+    .describe('An API key with the scope `calendar`, instead of a header. Other keys are refused in the URL.'),
+});

@@ -1,14 +1,40 @@
 import { FORK_AUTHORITIES } from '@hoodcloud/domain/fork/known-fork';
 import { RELEASE_LAYOUTS } from '@hoodcloud/domain/release/target-artifact';
 import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { FORK_GAPS } from '@hoodcloud/domain/timed-fork/node-standing';
 import { DRAFT_PROOFS } from '@hoodcloud/domain/upcoming/draft-trust';
 import { CANCEL_CAUSES, UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { ANNOUNCEMENT_STATUSES, UPGRADE_SOURCES } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { z } from 'zod';
 import { pageQuerySchema, reasonSchema, timestampSchema } from '../common/fields.ts';
 import { versionSchemeSchema } from '../files/release-source.ts';
-import { nodeTypeViewFields } from './node-type-fields.ts';
-import { timedForkSchema } from './timed-fork.ts';
+import { nodeTypeViewFields } from './view-fields.ts';
+
+/** What the calendar knows of a fork by time besides its time. */
+const timedForkSchema = z.object({
+  only_node: z
+    .object({
+      id: z.uuid().describe('The ID of the node.'),
+      name: z.string().describe('The name of the node.'),
+    })
+    .nullable()
+    .describe('The only node that has named the fork, in which case nothing confirms it; null if several have.'),
+  not_ready: z
+    .array(
+      z.object({
+        node_id: z.uuid().describe('The ID of the node.'),
+        node_name: z.string().describe('The name of the node.'),
+        status: z
+          .enum(FORK_GAPS)
+          .describe(
+            '`unaware`: it knows no next fork. `differs`: it has another time or other parameters. `unknown`: there ' +
+              'is no telling. `missed`: the time has passed and it is on other rules.',
+          ),
+        reason: z.string().describe('Which of its clients is not ready, and why. It may quote untrusted text.'),
+      }),
+    )
+    .describe('The nodes that do not know the fork or, after its time, do not follow it. Worst first.'),
+});
 
 export const upcomingStateSchema = z.enum(UPCOMING_STATES);
 const sourceSchema = z.enum(UPGRADE_SOURCES);

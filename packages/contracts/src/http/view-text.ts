@@ -1,9 +1,9 @@
 import { nextStepOf } from '@hoodcloud/domain/explain/waiting-reasons';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
+import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window';
 import type { ReasonView } from '../common/fields.ts';
 import type { ChainView } from './chains.ts';
-import type { ForkProgress } from './fork-progress.ts';
+import type { ForkProgress } from './fork.ts';
 import { type Fact, MIGRATION_TEXTS, nodesText } from './plan-text.ts';
 import type { RolloutBatchesView, RolloutNodeView } from './rollout-node-views.ts';
 import type { RolloutDetail, RolloutView } from './rollout-views.ts';

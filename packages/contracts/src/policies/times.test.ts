@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { freezeSchema } from './freeze.ts';
-import { weeklyWindowSchema } from './maintenance-window.ts';
+import { freezeSchema, weeklyWindowSchema } from './policy-specs.ts';
 
 it('stores the times of a freeze in UTC, whatever their offset', () => {
   const freeze = freezeSchema.parse({ from: '2027-01-20T00:00:00+01:00', to: '2027-01-27T00:00:00Z', reason: 'x' });

@@ -1,10 +1,14 @@
-import { CLIENT_PRESETS } from './client-list.ts';
+import { CLIENTS } from './client-list.ts';
 import type { Preset } from './clients/preset.ts';
 
 /** The built-in presets, by the name that a profile's `extends` gives. Profiles depend on a name, so it never changes. */
-export const PRESETS = CLIENT_PRESETS satisfies Record<string, Preset>;
+export const PRESETS: Readonly<Record<PresetName, Preset>> = Object.assign(
+  {},
+  ...CLIENTS.map(({ presets }) => presets),
+);
 
-export type PresetName = keyof typeof PRESETS;
+type NamesOf<Client> = Client extends { presets: Record<infer Name, Preset> } ? Name : never;
+export type PresetName = NamesOf<(typeof CLIENTS)[number]>;
 export const PRESET_NAMES = Object.keys(PRESETS) as PresetName[];
 
 export function presetNamed(name: unknown): Preset | null {

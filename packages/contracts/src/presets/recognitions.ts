@@ -1,8 +1,8 @@
-import { CLIENT_RECOGNITIONS } from './client-list.ts';
+import { CLIENTS } from './client-list.ts';
 import type { Recognition } from './clients/recognition.ts';
 
 /** The first that matches a program wins, so the one that accepts any name is last. */
-export const RECOGNITIONS: readonly Recognition[] = CLIENT_RECOGNITIONS.toSorted(
+export const RECOGNITIONS: readonly Recognition[] = CLIENTS.flatMap(({ recognitions }) => recognitions).sort(
   (a, b) => Number(a.programs.length === 0) - Number(b.programs.length === 0),
 );
 

@@ -5,9 +5,9 @@ import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import type { Keyring } from '../signature/keyring.ts';
-import { downloadFile } from './download-file.ts';
 import type { DownloadFinder, PublishedFacts } from './find-download.ts';
 import type { PinnedImage } from './image-digest.ts';
+import { downloadFile } from './release-http.ts';
 import { mirrored, type ReleaseLocation } from './release-location.ts';
 import type { ReleaseAccess, ReleaseProblem, ReleaseQuestion, ResolvedFile, WantedFile } from './release-question.ts';
 

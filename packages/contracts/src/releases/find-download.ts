@@ -6,7 +6,7 @@ import {
   signatureNames,
 } from '@hoodcloud/domain/release/find/companion-names';
 import { fillTemplate, stemOf } from '@hoodcloud/domain/release/find/name-template';
-import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announced-checksum';
+import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announcement';
 import { readChecksumList } from '@hoodcloud/domain/release/import/checksum-list';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import type { ArtifactSignature } from '@hoodcloud/domain/release/target-artifact';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announced-checksum';
+import { readAnnouncedChecksum } from '@hoodcloud/domain/release/import/announcement';
 import { type AnnouncedLocation, importDefect } from '@hoodcloud/domain/release/import/import-defects';
 import { type PlanBinaries, readPlanInfo } from '@hoodcloud/domain/release/import/upgrade-plan';
 

@@ -4,10 +4,9 @@ import type { ImportDefectCode } from '@hoodcloud/domain/release/import/import-d
 import type { ArtifactSignature, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
 import type { ReleaseSource } from '../files/release-source.ts';
 import type { Keyring, Signers } from '../signature/keyring.ts';
-import type { DownloadProgress } from './download-file.ts';
 import type { GithubReleases } from './github-releases.ts';
 import type { ReleaseError } from './release-error.ts';
-import type { ReleaseNetwork } from './release-http.ts';
+import type { DownloadProgress, ReleaseNetwork } from './release-http.ts';
 
 /** Which files are a version of a client for these platforms, and what verifies them? */
 export interface ReleaseQuestion {

@@ -2,8 +2,8 @@ import { hostPlatform, isImageKey } from '@hoodcloud/domain/release/artifact-kin
 import { matchingAssets } from '@hoodcloud/domain/release/find/choose-asset';
 import { findBinary } from '@hoodcloud/domain/release/find/choose-member';
 import { fillTemplate } from '@hoodcloud/domain/release/find/name-template';
+import { archiveKind } from '@hoodcloud/domain/release/import/announcement';
 import { decodedName } from '@hoodcloud/domain/release/import/checksum-list';
-import { archiveKind } from '@hoodcloud/domain/release/import/download-address';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { lacksMember } from '@hoodcloud/domain/release-watch/draft-gaps';
 import { checkDownload, type FoundFile, keysFor, type Run } from './check-download.ts';

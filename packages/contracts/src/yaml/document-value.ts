@@ -1,8 +1,7 @@
 import { type Alias, isAlias, isMap, isScalar, isSeq, type ParsedNode, type YAMLMap } from 'yaml';
 import { type Expected, expectedAt, expectedOfItems, expectsMap, narrowed } from './expected-kinds.ts';
-import { NO_BREAK_SPACE } from './paste-problems.ts';
 import { scalarValue } from './scalar-value.ts';
-import { YAML_LIMITS, YamlProblem } from './yaml-problem.ts';
+import { NO_BREAK_SPACE, YAML_LIMITS, YamlProblem } from './yaml-problem.ts';
 
 /** What a decoder leaves in place of bytes that are not UTF-8. */
 const UNDECODABLE = '\uFFFD';

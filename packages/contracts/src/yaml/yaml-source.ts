@@ -3,8 +3,7 @@ import type { $ZodType } from 'zod/v4/core';
 import { decodeText, withoutLoneCr } from '../common/decode-text.ts';
 import { documentValue } from './document-value.ts';
 import { expectedBy } from './expected-kinds.ts';
-import { pasteProblem } from './paste-problems.ts';
-import { YAML_LIMITS, YamlProblem } from './yaml-problem.ts';
+import { pasteProblem, YAML_LIMITS, YamlProblem } from './yaml-problem.ts';
 
 type Path = readonly PropertyKey[];
 

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
+import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-paths';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
-import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 
 /** Placeholder in the built page for the nonce of each response. */

@@ -1,5 +1,5 @@
 import type { ApprovalView } from '@hoodcloud/contracts/http/approvals';
-import type { IdentityView } from '@hoodcloud/contracts/http/identity';
+import type { IdentityView } from '@hoodcloud/contracts/http/scopes';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertGroup } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';

@@ -1,5 +1,4 @@
-import { identitySchema } from '@hoodcloud/contracts/http/identity';
-import { includesScope, SCOPES } from '@hoodcloud/contracts/http/scopes';
+import { identitySchema, includesScope, SCOPES } from '@hoodcloud/contracts/http/scopes';
 import type { FastifyInstance } from 'fastify';
 import type { Database } from '../db/database.ts';
 import { identityOf } from '../http/actor.ts';

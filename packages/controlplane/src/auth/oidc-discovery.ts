@@ -1,4 +1,4 @@
-import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
+import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-paths';
 import { proxiedFetch } from '@hoodcloud/contracts/network/proxied-fetch';
 import { z } from 'zod';
 

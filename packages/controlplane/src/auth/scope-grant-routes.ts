@@ -5,7 +5,7 @@ import {
   scopeGrantListQuerySchema,
   scopeGrantPageSchema,
   scopeGrantSchema,
-} from '@hoodcloud/contracts/http/scope-grants';
+} from '@hoodcloud/contracts/http/scopes';
 import type { FastifyInstance } from 'fastify';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';

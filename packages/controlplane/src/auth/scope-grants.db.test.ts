@@ -1,5 +1,5 @@
 import type { Problem } from '@hoodcloud/contracts/http/problem';
-import type { ScopeGrantView } from '@hoodcloud/contracts/http/scope-grants';
+import type { ScopeGrantView } from '@hoodcloud/contracts/http/scopes';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { TestIssuer } from '../testing/auth/test-issuer.ts';
 import { ApiFixture } from '../testing/http/api-fixture.ts';

@@ -1,5 +1,4 @@
-import type { ScopeGrantView } from '@hoodcloud/contracts/http/scope-grants';
-import type { Scope } from '@hoodcloud/contracts/http/scopes';
+import type { Scope, ScopeGrantView } from '@hoodcloud/contracts/http/scopes';
 import type { Selectable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { ScopeGrantsTable } from '../db/generated/tables.ts';

@@ -3,7 +3,7 @@ import type { EarlierRollout, ForkSign, Precedent } from '@hoodcloud/domain/auto
 import { forkWarningIn } from '@hoodcloud/domain/automatic/fork-signs';
 import { isSameHeight } from '@hoodcloud/domain/fork/fork-position';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
-import { isSameVersion } from '@hoodcloud/domain/upcoming/merge-claims';
+import { isSameVersion } from '@hoodcloud/domain/upcoming/claims';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { sql } from 'kysely';
 import { policyAuthorOf } from '../auth/policy-actor.ts';

@@ -1,5 +1,5 @@
 import { chainHealthSchema } from '@hoodcloud/contracts/files/chain-profile';
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { describe, expect, it } from 'vitest';
 import { compileChainEvaluator, type EvaluatedComponent } from './chain-evaluator.ts';
 

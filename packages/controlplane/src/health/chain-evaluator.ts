@@ -1,4 +1,4 @@
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf, wholeValues } from '@hoodcloud/domain/health/series-selector';
 import type { NodeDuty } from '@hoodcloud/domain/node/node-duty';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';

@@ -1,5 +1,5 @@
 import type { ComponentHealthRules } from '@hoodcloud/contracts/files/chain-profile';
-import { DEFAULT_MAX_LAG_BLOCKS } from '@hoodcloud/domain/health/reference-height';
+import { DEFAULT_MAX_LAG_BLOCKS } from '@hoodcloud/domain/health/height-progress';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import type { ApplicationHealth, SyncStatus } from '@hoodcloud/domain/state/node-state';
 import {

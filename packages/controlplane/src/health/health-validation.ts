@@ -2,7 +2,7 @@ import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health/health-i
 import { evaluateHealth, type HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { DEFAULT_WATCH_SECONDS } from '@hoodcloud/domain/health/upgrade-watch';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
-import { answerToStall } from '@hoodcloud/domain/rollout/decide/stalled-answer';
+import { answerToStall } from '@hoodcloud/domain/rollout/decide/decide-next';
 import type { Database } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { keepReasons } from '../health-checks/check-results.ts';

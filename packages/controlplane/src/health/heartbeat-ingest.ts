@@ -1,11 +1,16 @@
 import { toJson } from '@bufbuild/protobuf';
 import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
-import { blockIntervalAfter } from '@hoodcloud/domain/health/block-rate';
-import { advanceChainHeight, isStalled, type NodeHeight, standsStill } from '@hoodcloud/domain/health/chain-height';
+import {
+  advanceChainHeight,
+  blockIntervalAfter,
+  isStalled,
+  type NodeHeight,
+  standsStill,
+} from '@hoodcloud/domain/health/chain-height';
+import { isStalledBehindReference } from '@hoodcloud/domain/health/height-progress';
 import { agreedHeight } from '@hoodcloud/domain/health/height-witnesses';
 import { lagOf } from '@hoodcloud/domain/health/lag';
-import { isStalledBehindReference } from '@hoodcloud/domain/health/reference-height';
 import { isSigningFault } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
 import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
-import { NO_PROBE } from '@hoodcloud/domain/health/probe-limits';
+import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { judgeSync } from '@hoodcloud/domain/node/rotation';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';

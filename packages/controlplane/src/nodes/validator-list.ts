@@ -1,10 +1,10 @@
-import { WORST_FIRST } from '@hoodcloud/contracts/http/signing-text';
 import type {
   SigningCounts,
   ValidatorListQuery,
   ValidatorPage,
   ValidatorView,
-} from '@hoodcloud/contracts/http/validators';
+} from '@hoodcloud/contracts/http/signing';
+import { WORST_FIRST } from '@hoodcloud/contracts/http/signing-text';
 import type { SigningStatus } from '@hoodcloud/domain/signing/signing';
 import { type RawBuilder, type Selectable, sql } from 'kysely';
 import { containsText } from '../db/contains-text.ts';

@@ -1,5 +1,5 @@
 import type { ChainSummary, HealthCounts } from '@hoodcloud/contracts/http/overview';
-import { HEALTH_CLASSES, type HealthFacts, healthClassOf } from '@hoodcloud/domain/node/health-class';
+import { HEALTH_CLASSES, type HealthFacts, healthClassOf } from '@hoodcloud/domain/node/node-health';
 import { sql } from 'kysely';
 import { chainHeights } from '../chains/chain-read-model.ts';
 import type { Db } from '../db/database.ts';

@@ -1,6 +1,6 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
-import { deadlineWarning } from '@hoodcloud/domain/plan/deadline-warning';
+import { deadlineWarning } from '@hoodcloud/domain/plan/plan-estimate';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { Db } from '../db/database.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';

@@ -2,7 +2,7 @@ import type { PlanScheduleView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { covers, type ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
-import { firstStart, type TimeRules, timeHolds } from '@hoodcloud/domain/rollout/gates/first-start';
+import { firstStart, type TimeRules, timeHolds } from '@hoodcloud/domain/rollout/gates/time-gates';
 import type { Db } from '../db/database.ts';
 import { loadPolicies } from '../policies/load-policies.ts';
 

@@ -5,7 +5,7 @@ import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { endangersQuorum } from '@hoodcloud/domain/plan/plan-share';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
-import { mayComeLate } from '@hoodcloud/domain/rollout/batching/late-nodes';
+import { mayComeLate } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';

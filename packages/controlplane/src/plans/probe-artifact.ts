@@ -1,5 +1,5 @@
 import { proxiedFetch } from '@hoodcloud/contracts/network/proxied-fetch';
-import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/permanent-error';
+import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/failure-class';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { assetHeaders, rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
 import { type FindCredential, NO_CREDENTIALS } from '../manifests/download-credentials.ts';

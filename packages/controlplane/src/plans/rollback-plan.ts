@@ -1,7 +1,7 @@
 import { namesText } from '@hoodcloud/contracts/http/plan-text';
 import type { ComponentRollbackView, RollbackPlanView } from '@hoodcloud/contracts/http/rollback-plan';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
-import { rollbackHooks } from '@hoodcloud/domain/state/rollback-hooks';
+import { rollbackHooks } from '@hoodcloud/domain/state/vendor-hook';
 import type { Db } from '../db/database.ts';
 import { claimantOf, loadClaim } from '../rollouts/claim/claim-chain.ts';
 import { isCovered, loadRollbackNodes, type RollbackNode } from '../rollouts/control/rollback-nodes.ts';

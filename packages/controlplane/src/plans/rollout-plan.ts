@@ -3,7 +3,7 @@ import type { PlanHookView, RolloutPlanView } from '@hoodcloud/contracts/http/ro
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { estimateRollout } from '@hoodcloud/domain/plan/plan-estimate';
-import { rollbackTier } from '@hoodcloud/domain/release/rollback-tier';
+import { rollbackTier } from '@hoodcloud/domain/release/rollback-risk';
 import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';

@@ -1,4 +1,4 @@
-import type { DisruptionBudget } from '@hoodcloud/contracts/policies/disruption-budget';
+import type { DisruptionBudget } from '@hoodcloud/contracts/policies/policy-specs';
 import { type NamedNodeTypes, nodeTypesOf, SENTRY, spansNodeTypes } from '@hoodcloud/domain/node/node-types';
 import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';

@@ -1,10 +1,5 @@
-import {
-  type NamedPolicy,
-  POLICY_SPECS,
-  type PolicyKind,
-  type PolicySpec,
-} from '@hoodcloud/contracts/http/policy-kinds';
-import { storedMaintenanceWindowSchema } from '@hoodcloud/contracts/policies/maintenance-window';
+import { type NamedPolicy, POLICY_SPECS, type PolicyKind, type PolicySpec } from '@hoodcloud/contracts/http/policies';
+import { storedMaintenanceWindowSchema } from '@hoodcloud/contracts/policies/policy-specs';
 import type { Db } from '../db/database.ts';
 
 /** All policies of a kind, sorted by name. */

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { PutPolicyInput } from '@hoodcloud/contracts/http/policies';
-import type { PolicyKind } from '@hoodcloud/contracts/http/policy-kinds';
+import type { PolicyKind, PutPolicyInput } from '@hoodcloud/contracts/http/policies';
 import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { PoliciesTable } from '../db/generated/tables.ts';

@@ -1,4 +1,6 @@
 import {
+  POLICY_SPECS,
+  type PolicyKind,
   type PolicyView,
   policyListQuerySchema,
   policyNameParamsSchema,
@@ -6,7 +8,6 @@ import {
   policySchema,
   putPolicySchema,
 } from '@hoodcloud/contracts/http/policies';
-import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/http/policy-kinds';
 import type { FastifyInstance } from 'fastify';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';

@@ -7,7 +7,7 @@ import type {
 import { MAX_NAMED_NODES } from '@hoodcloud/domain/reasons/reasons';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { leftOnlySilentNodes } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
-import { type EffectiveControls, effectiveControls } from '@hoodcloud/domain/state/effective-controls';
+import { type EffectiveControls, effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import type { RolloutGroupControl } from '@hoodcloud/domain/state/rollout-group-control';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../db/database.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { GROUP_ACTOR } from '@hoodcloud/domain/group/group-decision';
 import { type GroupSnapshot, isEndedGroup } from '@hoodcloud/domain/group/group-snapshot';
-import { effectiveControls } from '@hoodcloud/domain/state/effective-controls';
+import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import { effectiveGroupControls } from '@hoodcloud/domain/state/rollout-group-control';
 import type { Db } from '../db/database.ts';
 import { requestForGroup } from '../rollouts/control/request-control.ts';

@@ -1,13 +1,7 @@
 import type { OtherRow } from '@hoodcloud/domain/fork/handover';
-import {
-  exceedsQuorum,
-  pacedGoal,
-  quorumAdvice,
-  type RestartFacts,
-  restartHold,
-} from '@hoodcloud/domain/fork/restart-pace';
 import type { StagedRow, StageGoal } from '@hoodcloud/domain/fork/staging';
-import { expectedAt } from '@hoodcloud/domain/health/block-rate';
+import { exceedsQuorum, pacedGoal, quorumAdvice, type RestartFacts, restartHold } from '@hoodcloud/domain/fork/staging';
+import { expectedAt } from '@hoodcloud/domain/health/chain-height';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { mayArm, quorumHold } from '@hoodcloud/domain/rollout/gates/start-gates';
 import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';

@@ -1,7 +1,7 @@
 import { mustGiveBack } from '@hoodcloud/domain/fork/chain-claim';
 import { hasReplaced, hasSwappedWell } from '@hoodcloud/domain/fork/handover';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
-import { effectiveControls } from '@hoodcloud/domain/state/effective-controls';
+import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import { ACTIVE_ROLLOUT_STATUSES, isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Database, Db } from '../db/database.ts';
 import type { NodeStepSources } from '../rollouts/attempt/write-commands.ts';

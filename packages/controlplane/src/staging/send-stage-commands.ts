@@ -1,9 +1,9 @@
-import { permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
+import { permanentStageError } from '@hoodcloud/domain/attempt/failure-class';
 import type { Handover, OtherRow } from '@hoodcloud/domain/fork/handover';
-import { isRestarting } from '@hoodcloud/domain/fork/restart-pace';
 import {
   ARMED_FOR_MS,
   goalToSend,
+  isRestarting,
   type StagedRollout,
   type StagedRow,
   type StageGoal,

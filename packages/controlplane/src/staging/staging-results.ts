@@ -1,4 +1,4 @@
-import { isPermanentError, permanentStageError } from '@hoodcloud/domain/attempt/permanent-error';
+import { isPermanentError, permanentStageError } from '@hoodcloud/domain/attempt/failure-class';
 import type { StageGoal, StageState } from '@hoodcloud/domain/fork/staging';
 import type { OperationOutcome, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';

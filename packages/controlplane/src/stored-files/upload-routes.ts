@@ -6,7 +6,7 @@ import {
   uploadParamsSchema,
   uploadQuerySchema,
   uploadSchema,
-} from '@hoodcloud/contracts/http/uploads';
+} from '@hoodcloud/contracts/http/stored-manifests';
 import { KEEP_UPLOAD_DAYS, MAX_STORED_BYTES, uploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { foreignArtifacts, originRefusal } from '@hoodcloud/domain/release/trust-rules';
 import type { FastifyInstance } from 'fastify';

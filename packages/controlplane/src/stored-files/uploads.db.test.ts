@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { buffer, json as readJson } from 'node:stream/consumers';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
-import type { UploadView } from '@hoodcloud/contracts/http/uploads';
+import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
 import { MAX_STORED_BYTES } from '@hoodcloud/domain/release/stored-file';
 import { createTestDatabase } from '@hoodcloud/testkit/postgres';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';

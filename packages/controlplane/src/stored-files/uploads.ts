@@ -1,4 +1,4 @@
-import type { UploadView } from '@hoodcloud/contracts/http/uploads';
+import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
 import { KEEP_UPLOAD_DAYS, type UploadAddress, uploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';

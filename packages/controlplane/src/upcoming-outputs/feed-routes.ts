@@ -1,4 +1,4 @@
-import { calendarFeedQuerySchema } from '@hoodcloud/contracts/http/calendar-feed';
+import { calendarFeedQuerySchema } from '@hoodcloud/contracts/http/upcoming-requests';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import type { Database } from '../db/database.ts';

@@ -1,6 +1,6 @@
 import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
-import { isPrepared } from '@hoodcloud/contracts/http/upcoming-readiness';
+import { isPrepared } from '@hoodcloud/contracts/http/upcoming-manifests';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';

@@ -5,7 +5,7 @@ import { oldestFirst, type RolloutFacts } from '@hoodcloud/domain/upcoming/calen
 import { type ChosenDraft, isUsable } from '@hoodcloud/domain/upcoming/choose-draft';
 import { draftProofs } from '@hoodcloud/domain/upcoming/draft-trust';
 import type { CalendarEntry } from '@hoodcloud/domain/upcoming/evaluate-upgrade';
-import { CANCELLED_TEXT } from '@hoodcloud/domain/upcoming/readiness';
+import { CANCELLED_TEXT } from '@hoodcloud/domain/upcoming/state-rule';
 import { type CancelCause, isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { RecordedAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import type { EntryContent, EntryDetails, EntryRow } from './store/entries.ts';

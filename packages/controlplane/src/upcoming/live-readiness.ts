@@ -1,4 +1,4 @@
-import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
+import type { ForkProgress } from '@hoodcloud/contracts/http/fork';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../db/database.ts';

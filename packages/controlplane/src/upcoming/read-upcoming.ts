@@ -1,5 +1,5 @@
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
-import { expectedAt } from '@hoodcloud/domain/health/block-rate';
+import { expectedAt } from '@hoodcloud/domain/health/chain-height';
 import { CLOSED_STATES, isClosed, type UpcomingState } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { Db } from '../db/database.ts';
 import { notFound } from '../http/problem-error.ts';

@@ -28,9 +28,9 @@ import type {
 } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { SavedPlanDetail, SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import type { ValidatorListQuery, ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import { reportsSigning } from '@hoodcloud/contracts/http/signing-text';
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
-import type { ValidatorListQuery, ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import {
   type InfiniteData,
   keepPreviousData,

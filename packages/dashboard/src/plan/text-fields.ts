@@ -1,5 +1,5 @@
 import { parseBatch, parseFailureLimit, parseLabels, parseRamp } from '@hoodcloud/contracts/http/order-text';
-import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window-text';
+import { parseWeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
 
 /** An input whose text becomes one field of the request. An empty one is not sent. */
 interface TextField {

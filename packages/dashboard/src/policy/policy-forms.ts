@@ -1,11 +1,9 @@
 import type { AutomaticUpgrade } from '@hoodcloud/contracts/http/automatic-upgrade-policy';
 import { parseLabels } from '@hoodcloud/contracts/http/order-text';
-import type { DisruptionBudget } from '@hoodcloud/contracts/policies/disruption-budget';
-import type { Freeze } from '@hoodcloud/contracts/policies/freeze';
-import type { MaintenanceWindow } from '@hoodcloud/contracts/policies/maintenance-window';
+import type { DisruptionBudget, Freeze, MaintenanceWindow } from '@hoodcloud/contracts/policies/policy-specs';
 import type { PolicyScope } from '@hoodcloud/domain/policy/policy-scope';
-import { RELEASE_STEPS } from '@hoodcloud/domain/release/find/version-step';
-import { parseWeeklyWindow, weeklyWindowText } from '@hoodcloud/domain/time/weekly-window-text';
+import { RELEASE_STEPS } from '@hoodcloud/domain/release/find/compare-versions';
+import { parseWeeklyWindow, weeklyWindowText } from '@hoodcloud/domain/time/weekly-window';
 import { localTime } from '../api/local-time.ts';
 import type { Answers, QuestionField } from '../components/question-fields.tsx';
 

@@ -1,6 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
-import type { IdentityView } from '@hoodcloud/contracts/http/identity';
-import type { Scope } from '@hoodcloud/contracts/http/scopes';
+import type { IdentityView, Scope } from '@hoodcloud/contracts/http/scopes';
 import { useQuery } from '@tanstack/react-query';
 import { useSession } from './session.tsx';
 

@@ -1,5 +1,5 @@
+import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-paths';
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
-import type { DashboardSignIn } from '@hoodcloud/contracts/http/dashboard-sign-in';
 import * as oauth from 'oauth4webapi';
 
 /** Stores the state that must survive the redirect to the provider. It grants no access by itself. */

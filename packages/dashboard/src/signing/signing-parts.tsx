@@ -1,4 +1,5 @@
 import './signing.css';
+import type { SigningCounts } from '@hoodcloud/contracts/http/signing';
 import {
   CELL_LABELS,
   type Cell,
@@ -6,7 +7,6 @@ import {
   SIGNING_LABELS,
   WORST_FIRST,
 } from '@hoodcloud/contracts/http/signing-text';
-import type { SigningCounts } from '@hoodcloud/contracts/http/validators';
 import type { SigningStatus } from '@hoodcloud/domain/signing/signing';
 import type { TurnUnit } from '@hoodcloud/domain/signing/turns';
 import type { ReactNode } from 'react';

@@ -1,5 +1,6 @@
 import { DASHBOARD_PATHS } from '@hoodcloud/contracts/http/dashboard-paths';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import {
   haltedSigningText,
   hasCause,
@@ -12,7 +13,6 @@ import {
   signingGrids,
   validatorTotal,
 } from '@hoodcloud/contracts/http/signing-text';
-import type { ValidatorPage } from '@hoodcloud/contracts/http/validators';
 import { TURNS_KEPT } from '@hoodcloud/domain/signing/turns';
 import { Anchor } from '@mantine/core';
 import { useMediaQuery } from '@mantine/hooks';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rollbackTier } from '../release/rollback-tier.ts';
+import { rollbackTier } from '../release/rollback-risk.ts';
 import { UPGRADE_ACTION_NAMES } from '../state/upgrade-phase.ts';
 import { DEFAULT_ACTION_BUDGETS_MS, MIN_SCHEDULE_TO_CLOSE_MS, scheduleToCloseMs } from './activity-timeouts.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isPermanentError, isPermanentHttpStatus } from './permanent-error.ts';
+import { isPermanentError, isPermanentHttpStatus } from './failure-class.ts';
 
 test.each(['checksum_mismatch', 'download_refused', 'signature_invalid', 'image_unknown', 'unit_not_supported'])(
   '%s is permanent',

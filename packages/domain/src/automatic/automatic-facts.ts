@@ -1,7 +1,7 @@
 import type { Fork } from '../fork/fork.ts';
 import type { NodeTypes } from '../node/node-types.ts';
+import type { ReleaseStep } from '../release/find/compare-versions.ts';
 import type { VersionScheme } from '../release/find/version-scheme.ts';
-import type { ReleaseStep } from '../release/find/version-step.ts';
 import type { RolloutStatus } from '../state/rollout-status.ts';
 
 /** The part of a policy that decides which releases start, and when. Durations are text such as `48h`. */

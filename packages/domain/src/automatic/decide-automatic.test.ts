@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageOf } from '../reasons/reasons.ts';
-import { versionStep } from '../release/find/version-step.ts';
+import { versionStep } from '../release/find/compare-versions.ts';
 import type { AutomaticFacts, AutomaticPolicy, EarlierRollout, NodeTypeFacts } from './automatic-facts.ts';
 import { decideAutomatic } from './decide-automatic.ts';
 import { forkWarningIn } from './fork-signs.ts';

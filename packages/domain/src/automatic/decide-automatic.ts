@@ -1,11 +1,10 @@
 import { hasNodeType, inUpgradeOrder } from '../node/node-types.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
-import { versionStep } from '../release/find/version-step.ts';
+import { versionStep } from '../release/find/compare-versions.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import type { AutomaticFacts, AutomaticPolicy, EarlierRollout, NodeTypeFacts } from './automatic-facts.ts';
 import { nextRollout, type RolloutNodes } from './next-rollout.ts';
-import { planHold } from './plan-holds.ts';
-import { releaseHold } from './release-holds.ts';
+import { planHold, releaseHold } from './release-holds.ts';
 
 export type AutomaticDecision<Policy> =
   | { readonly kind: 'start'; readonly policy: Policy; readonly nodes: RolloutNodes }

@@ -1,5 +1,5 @@
+import { isNewer } from '../release/find/compare-versions.ts';
 import type { VersionScheme } from '../release/find/version-scheme.ts';
-import { isNewer } from '../release/find/version-step.ts';
 import { isClosed, type UpcomingState } from '../upcoming/upcoming-state.ts';
 import type { ForkSign } from './automatic-facts.ts';
 

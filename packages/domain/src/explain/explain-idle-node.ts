@@ -1,4 +1,4 @@
-import { type Admission, admissionReason } from '../node/admission.ts';
+import { type Admission, admissionReason } from '../node/eligibility.ts';
 import { heldReason, type NodeHold } from '../node/node-hold.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { isoTime } from '../time/iso-time.ts';

@@ -1,8 +1,8 @@
 import { type Reason, type ReasonCode, reason } from '../reasons/reasons.ts';
 import { purposeOf, type StartPurpose } from '../rollout/gates/start-gate.ts';
 import { askGates } from '../rollout/gates/start-gates.ts';
+import { isOffered, nextAttempt, wantsAttempt } from '../rollout/snapshot/decision-context.ts';
 import { underwayCount } from '../rollout/snapshot/drain.ts';
-import { isOffered, nextAttempt, wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { isInFlight } from '../state/node-upgrade-status.ts';
 import { isoTime } from '../time/iso-time.ts';

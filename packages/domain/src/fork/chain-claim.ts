@@ -1,4 +1,4 @@
-import type { ChainFacts } from '../health/chain-facts.ts';
+import type { ChainFacts } from '../health/chain-height.ts';
 import { compareBaseVersions } from '../release/find/compare-versions.ts';
 import { type Fork, forkText } from './fork.ts';
 

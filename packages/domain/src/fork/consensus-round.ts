@@ -1,4 +1,4 @@
-import { type JsonPath, selectJson } from '../health/json-path.ts';
+import { type JsonPath, selectJson } from '../health/probe-value.ts';
 
 /** The votes that one node has seen for the block that the chain is trying to agree on. */
 export interface ConsensusRound {

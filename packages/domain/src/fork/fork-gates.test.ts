@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ChainFacts } from '../health/chain-facts.ts';
+import type { ChainFacts } from '../health/chain-height.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
 import type { RolloutFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { reported } from '../testing/decision-line.ts';

@@ -1,6 +1,5 @@
 import { median, medianOf } from '../health/agreement.ts';
-import type { ChainFacts } from '../health/chain-facts.ts';
-import { isHalted } from '../health/chain-height.ts';
+import { type ChainFacts, isHalted } from '../health/chain-height.ts';
 import { type ConsensusRound, hasQuorum, percentText, votedShare } from './consensus-round.ts';
 import type { Fork } from './fork.ts';
 import { UNREPORTED_BLOCKS } from './fork-position.ts';

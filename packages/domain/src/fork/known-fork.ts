@@ -1,7 +1,6 @@
 import { bareSha256 } from '../release/checksum.ts';
-import { compareBaseVersions, compareVersions, isSameMinor } from '../release/find/compare-versions.ts';
+import { compareBaseVersions, compareVersions, isSameMinor, versionStep } from '../release/find/compare-versions.ts';
 import type { VersionScheme } from '../release/find/version-scheme.ts';
-import { versionStep } from '../release/find/version-step.ts';
 import { bareVersion } from '../release/import/version-text.ts';
 import { type ForkPosition, hasHalted, UNREPORTED_BLOCKS } from './fork-position.ts';
 

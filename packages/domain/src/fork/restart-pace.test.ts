@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { isRestarting, pacedGoal } from './restart-pace.ts';
-import { goalToSend, type StagedRollout, type StagedRow } from './staging.ts';
+import { goalToSend, isRestarting, pacedGoal, type StagedRollout, type StagedRow } from './staging.ts';
 
 const RUNNING: StagedRollout = { status: 'running', direction: 'upgrade', stage: true, activatesOnHost: true };
 const WAITING: StagedRow = {

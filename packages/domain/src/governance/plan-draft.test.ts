@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { planDraft } from './plan-draft.ts';
+import { planDraft } from './governance-announcements.ts';
 
 const HEX = 'ab'.repeat(32);
 const RELEASE = 'https://github.com/o/r/releases/download';

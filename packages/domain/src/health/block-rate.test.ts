@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { aChain } from '../testing/snapshot-builder.ts';
-import { blockIntervalAfter, expectedAt } from './block-rate.ts';
+import { blockIntervalAfter, expectedAt } from './chain-height.ts';
 
 const at = (bestHeight: number | null, grewAt: number | null) => ({ bestHeight, grewAt });
 

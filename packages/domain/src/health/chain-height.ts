@@ -1,4 +1,16 @@
-import type { ChainFacts } from './chain-facts.ts';
+export interface ChainFacts {
+  readonly chainProfileId: string;
+  /** The height that the nodes agree on; null when no node reports one. */
+  readonly bestHeight: number | null;
+  /** When the best height last grew; null when unknown. */
+  readonly heightGrewAt: number | null;
+  /** The chain's longest normal pause between blocks; null: the chain has no such check. */
+  readonly maxBlockIntervalMs: number | null;
+  /** The average block interval that the fleet has seen, in milliseconds; null or omitted if not known yet. */
+  readonly blockIntervalMs?: number | null;
+  /** The fork heights at which nodes of the chain have announced a halt. One node's word may only make others wait. */
+  readonly haltNoticeHeights?: readonly number[];
+}
 
 /** The height that a chain's nodes agree on, and when it last grew, by the server's clock. */
 export interface ChainHeight {
@@ -39,4 +51,36 @@ export function isStalled(node: NodeHeight, chain: ChainFacts, now: number, tole
  */
 export function standsStill({ height, grewAt }: NodeHeight, maxBlockIntervalMs: number | null, now: number): boolean {
   return height !== null && grewAt !== null && maxBlockIntervalMs !== null && now - grewAt > maxBlockIntervalMs;
+}
+
+/** The weight of one block in the moving average, so that roughly the last hundred blocks count. */
+const SHARE_OF_ONE_BLOCK = 0.01;
+/** One interval counts as at most this multiple of the average, so that a chain halt does not distort the rate. */
+const LONGEST_IN_AVERAGES = 10;
+
+/**
+ * The average block interval after the height grew, in milliseconds; null until it has grown twice.
+ * @param average the previous average
+ */
+export function blockIntervalAfter(average: number | null, before: ChainHeight, after: ChainHeight): number | null {
+  if (before.bestHeight === null || after.bestHeight === null || before.grewAt === null || after.grewAt === null) {
+    return average;
+  }
+  const blocks = after.bestHeight - before.bestHeight;
+  const ms = after.grewAt - before.grewAt;
+  if (blocks <= 0 || ms <= 0) return average;
+  const measured = ms / blocks;
+  if (average === null) return measured;
+  const share = 1 - (1 - SHARE_OF_ONE_BLOCK) ** blocks;
+  return average + share * (Math.min(measured, average * LONGEST_IN_AVERAGES) - average);
+}
+
+/** When the chain is expected at a height, in epoch milliseconds; null when height or rate is unknown. */
+export function expectedAt(
+  height: number,
+  chain: Pick<ChainFacts, 'bestHeight' | 'heightGrewAt' | 'blockIntervalMs'>,
+): number | null {
+  const { bestHeight, heightGrewAt, blockIntervalMs = null } = chain;
+  if (bestHeight === null || heightGrewAt === null || blockIntervalMs === null) return null;
+  return heightGrewAt + Math.max(0, height - bestHeight) * blockIntervalMs;
 }

@@ -2,7 +2,7 @@ import type { Reason } from '../reasons/reasons.ts';
 import type { Signing } from '../signing/signing.ts';
 import type { ApplicationHealth, NodeState, SyncStatus } from '../state/node-state.ts';
 import type { Baseline } from './baseline.ts';
-import type { ChainFacts } from './chain-facts.ts';
+import type { ChainFacts } from './chain-height.ts';
 import type { UpgradeKind } from './startup.ts';
 
 /** One raw heartbeat of a component, as the control plane evaluated it. Times are epoch milliseconds. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { aChain } from '../testing/snapshot-builder.ts';
+import { newRestarts } from './failed-criteria.ts';
 import { DEFAULT_HEALTH_POLICY, evaluateHealth, type HealthInput, type HealthReading } from './health-verdict.ts';
-import { newRestarts } from './process-history.ts';
 
 const NEW = 'b'.repeat(64);
 const OLD = 'a'.repeat(64);

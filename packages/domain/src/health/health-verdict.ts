@@ -3,11 +3,19 @@ import { renderDuration } from '../time/duration-text.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { growthTimes } from './baseline.ts';
 import { isHalted } from './chain-height.ts';
-import { decisiveFailures, doubts, lastGoodAt, persistentFailures, silence } from './failed-criteria.ts';
+import {
+  crashOf,
+  currentProcess,
+  decisiveFailures,
+  doubts,
+  lastGoodAt,
+  persistentFailures,
+  restartsSinceStart,
+  silence,
+} from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress } from './height-progress.ts';
 import { passReason } from './pass-reason.ts';
-import { crashOf, currentProcess, restartsSinceStart } from './process-history.ts';
 import { signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
 

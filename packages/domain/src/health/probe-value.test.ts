@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseJsonPath, selectJson } from './json-path.ts';
-import { type ProbeValueRule, probeValueOf } from './probe-value.ts';
+import { type ProbeValueRule, parseJsonPath, probeValueOf, selectJson } from './probe-value.ts';
 
 const read = (result: unknown, rule: Partial<ProbeValueRule> = {}) =>
   probeValueOf({ path: 'result', type: 'number', ...rule }, { status: 206, body: { result } });

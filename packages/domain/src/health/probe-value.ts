@@ -1,4 +1,18 @@
-import { JSON_PATH_SYNTAX, type JsonPath, parseJsonPath, selectJson } from './json-path.ts';
+/** The keys and array indices that lead to a value in a JSON document. */
+export type JsonPath = readonly (string | number)[];
+
+export const JSON_PATH_SYNTAX =
+  'a path such as result.blocks, data[0].slot or result["a.b"], or "." for the whole response';
+
+const STEP = /(?:^|\.)([\w$@:/-]+)|\.?\[(\d{1,9})\]|\.?\["([^"]*)"\]|\.?\['([^']*)'\]/gy;
+
+/** How far a path leads into a document. */
+export interface Selection {
+  /** The number of steps that exist. The value was found if that is all of them. */
+  readonly depth: number;
+  /** The value after those steps. */
+  readonly value: unknown;
+}
 
 export const PROBE_VALUE_TYPES = ['number', 'flag', 'count', 'status'] as const;
 
@@ -78,3 +92,40 @@ function describe(value: unknown): string {
 function shortened(text: string): string {
   return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text;
 }
+
+/** Null when the text is not a path. As in jq, it may begin with a dot. */
+export function parseJsonPath(text: string): JsonPath | null {
+  if (text === '.') return [];
+  const steps = [...text.matchAll(STEP)];
+  if (steps.length === 0 || steps.map(([whole]) => whole).join('') !== text) return null;
+  return steps.map(([, key, index, double, single]) => key ?? double ?? single ?? Number(index));
+}
+
+/** A member that is `null` counts as absent, because many APIs write it for a value that they do not have yet. */
+export function selectJson(document: unknown, path: JsonPath): Selection {
+  let value = document;
+  for (const [depth, step] of path.entries()) {
+    const next = memberOf(value, step);
+    if (next === undefined || next === null) return { depth, value };
+    value = next;
+  }
+  return { depth: path.length, value };
+}
+
+function memberOf(parent: unknown, step: string | number): unknown {
+  if (typeof parent !== 'object' || parent === null) return undefined;
+  if (Array.isArray(parent)) return /^\d+$/.test(String(step)) ? parent[Number(step)] : undefined;
+  return Object.hasOwn(parent, step) ? (parent as Record<string, unknown>)[step] : undefined;
+}
+
+/** The same as Prometheus' default scrape timeout. */
+export const DEFAULT_PROBE_TIMEOUT_MS = 10_000;
+
+/** A heartbeat waits for its probe, and must still arrive before the node counts as offline. */
+export const MAX_PROBE_TIMEOUT_MS = 20_000;
+
+/** The most series that one component may report in a heartbeat. */
+export const MAX_SERIES = 5_000;
+
+/** What every agent reports as the probe error of a component that has no probe. */
+export const NO_PROBE = "the agent's configuration gives no metrics_url for this component";

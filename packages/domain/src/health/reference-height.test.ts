@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Behaviour, check, type Scenario } from '../testing/node-behaviour.ts';
-import { isStalledBehindReference } from './reference-height.ts';
+import { isStalledBehindReference } from './height-progress.ts';
 
 /** The chain is at 1000 when the new release starts. */
 function outcome(reading: Behaviour['reading'] = {}, scenario: Partial<Scenario> = {}): string {

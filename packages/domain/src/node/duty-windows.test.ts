@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { blockingDuty } from './duty-windows.ts';
+import { blockingDuty } from './node-duty.ts';
 
 it('finds the earliest time at which no duty is within the margin', () => {
   const window = fc

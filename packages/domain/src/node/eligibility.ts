@@ -4,10 +4,18 @@ import { bareSha256 } from '../release/checksum.ts';
 import { type SourceRule, sourceRefusal } from '../release/find/upgrade-path.ts';
 import type { NodeState } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
-import { type Admission, admissionReason } from './admission.ts';
 import { missingFeatures } from './agent-capability.ts';
 import { type NodePin, pinnedReason } from './node-hold.ts';
 import { hasNodeType, type NodeTypes } from './node-types.ts';
+
+/** Whether rollouts may touch a node at all. An omitted fact is false. */
+export interface Admission {
+  readonly removed?: boolean;
+  /** It joined with a token that requires approval, and nobody has given it. */
+  readonly pendingApproval?: boolean;
+  /** Its agent refuses every change. */
+  readonly observeOnly?: boolean;
+}
 
 /** An attempt that failed or that the agent rolled back. */
 export interface FailedVersion {
@@ -173,4 +181,11 @@ export function needsNoChange(eligibility: Eligibility): boolean {
 export function hostEligibility(first: Eligibility, others: readonly Eligibility[]): Eligibility {
   const due = [first, ...others].filter((one) => !needsNoChange(one));
   return due.find(({ kind }) => kind === 'skipped') ?? due[0] ?? first;
+}
+
+/** Why no rollout may change the node; null if one may. */
+export function admissionReason({ removed, pendingApproval, observeOnly }: Admission): Reason | null {
+  if (removed) return reason('node_removed');
+  if (pendingApproval) return reason('node_pending_approval');
+  return observeOnly ? reason('node_observe_only') : null;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { evaluateGate } from '../group/decide-group-upgrade.ts';
 import { groupContext, type StartedComponent } from '../group/group-context.ts';
-import { evaluateGate } from '../group/group-gate.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
 import { GroupWorld } from '../testing/group-world.ts';
 import { aBudget, aNode, aRow, aSnapshot, ended, type SnapshotParts } from '../testing/snapshot-builder.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { deadlineWarning } from './deadline-warning.ts';
+import { deadlineWarning } from './plan-estimate.ts';
 
 const HOUR = 3_600_000;
 const FORK = { at: 10 * HOUR, isFork: true, name: 'Fulu', readiness: '1 of 2 nodes know it' };

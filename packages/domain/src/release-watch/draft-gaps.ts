@@ -1,4 +1,4 @@
-import { archiveKind } from '../release/import/download-address.ts';
+import { archiveKind } from '../release/import/announcement.ts';
 import type { Draft, DraftFile, UpgradeProblem } from '../upcoming/upgrade-announcement.ts';
 
 /** A problem that reading the download resolves. */

@@ -2,8 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readRegistryEntries } from '../release/import/cosmos-registry.ts';
 import { draftOutlook, withoutGaps } from './draft-gaps.ts';
-import { type RegistryFacts, registryAnnouncements } from './registry-announcements.ts';
-import { registryDraft } from './registry-draft.ts';
+import { type RegistryFacts, registryAnnouncements, registryDraft } from './registry-announcements.ts';
 
 const SUM = 'ab'.repeat(32);
 const AMD = 'linux/amd64';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rollbackHooks } from './rollback-hooks.ts';
+import { rollbackHooks } from './vendor-hook.ts';
 
 const hook = (at, name, undo, more = {}) => ({
   name,

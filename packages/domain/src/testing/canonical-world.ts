@@ -1,5 +1,5 @@
+import { wantsAttempt } from '../rollout/snapshot/decision-context.ts';
 import { OFFER_AGAIN_AFTER_MS } from '../rollout/snapshot/rollout-decision.ts';
-import { wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 

@@ -1,10 +1,9 @@
 import { MAX_NAMED_NODES, type Reason } from '../reasons/reasons.ts';
+import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout/snapshot/decision-context.ts';
 import type { RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
-import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
-import { effectiveControls } from '../state/effective-controls.ts';
 import { isEndedNode, isInFlight } from '../state/node-upgrade-status.ts';
-import type { RolloutControlKind } from '../state/rollout-control.ts';
+import { effectiveControls, type RolloutControlKind } from '../state/rollout-control.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 

@@ -1,13 +1,12 @@
-import type { ChainFacts } from '../health/chain-facts.ts';
+import type { ChainFacts } from '../health/chain-height.ts';
 import { askedNodes } from '../rollout/decide/asked-nodes.ts';
 import { evaluateAttemptStart, selectAtStart } from '../rollout/decide/attempt-start.ts';
 import { controlFacts, controlVerdict } from '../rollout/decide/control-verdict.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
 import { silentAttempts } from '../rollout/decide/silent-attempts.ts';
 import { purposeOf } from '../rollout/gates/start-gate.ts';
-import { decisionContext } from '../rollout/snapshot/decision-context.ts';
+import { decisionContext, hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout/snapshot/decision-context.ts';
 import type { NodeToRun, RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
-import { hasUnknownOutcome, isFailure, wantsAttempt } from '../rollout/snapshot/rollout-rows.ts';
 import type {
   FleetNodeFacts,
   RolloutFacts,

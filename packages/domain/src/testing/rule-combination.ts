@@ -1,9 +1,8 @@
 import type { OverridableRule } from '../policy/rule-override.ts';
 import type { ReasonCode } from '../reasons/reasons.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
-import { heldRules } from '../rollout/gates/held-rules.ts';
 import type { StartPurpose } from '../rollout/gates/start-gate.ts';
-import { START_GATE_NAMES, type StartGateName } from '../rollout/gates/start-gates.ts';
+import { heldRules, START_GATE_NAMES, type StartGateName } from '../rollout/gates/start-gates.ts';
 import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { aControl, aNode, aRow, aSnapshot, ended, type SnapshotParts } from './snapshot-builder.ts';
 import { type HoldingFacts, WHAT_HOLDS } from './what-holds.ts';

@@ -1,4 +1,4 @@
-import { hasUnknownOutcome } from '../rollout/snapshot/rollout-rows.ts';
+import { hasUnknownOutcome } from '../rollout/snapshot/decision-context.ts';
 import { isInFlight } from '../state/node-upgrade-status.ts';
 import { ROLLOUT_CONTROLS } from '../state/rollout-control.ts';
 import { checkFirstStep } from './rollout-invariants.ts';

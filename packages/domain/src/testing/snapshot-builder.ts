@@ -1,4 +1,4 @@
-import type { ChainFacts } from '../health/chain-facts.ts';
+import type { ChainFacts } from '../health/chain-height.ts';
 import type { BudgetFacts } from '../policy/disruption-budget-facts.ts';
 import type { QuorumFacts } from '../policy/quorum-facts.ts';
 import type { RuleOverride } from '../policy/rule-override.ts';

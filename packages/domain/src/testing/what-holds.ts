@@ -1,4 +1,4 @@
-import type { ChainFacts } from '../health/chain-facts.ts';
+import type { ChainFacts } from '../health/chain-height.ts';
 import type { ReasonCode } from '../reasons/reasons.ts';
 import type { StartPurpose } from '../rollout/gates/start-gate.ts';
 import type { StartGateName } from '../rollout/gates/start-gates.ts';

@@ -1,5 +1,5 @@
 import { PACE_MS } from '../rollout/batching/wave.ts';
-import { decidesByBatch } from '../rollout/decide/decides-by-batch.ts';
+import { decidesByBatch } from '../rollout/decide/decide-next.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../rollout/snapshot/rollout-snapshot.ts';
 import { isEndedNode } from '../state/node-upgrade-status.ts';
 

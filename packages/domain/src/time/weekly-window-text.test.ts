@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { WEEKDAYS } from './weekly-window.ts';
-import { parseWeeklyWindow, weeklyWindowText } from './weekly-window-text.ts';
+import { parseWeeklyWindow, WEEKDAYS, weeklyWindowText } from './weekly-window.ts';
 
 test.each([
   ['mon-fri 22:00-04:00 Europe/Berlin', ['mon', 'tue', 'wed', 'thu', 'fri']],

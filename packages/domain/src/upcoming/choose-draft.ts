@@ -1,7 +1,6 @@
 import type { ReleaseLayout } from '../release/target-artifact.ts';
 import type { AcceptedHash } from './calendar-facts.ts';
-import type { Claim } from './claims.ts';
-import { isSameVersion } from './merge-claims.ts';
+import { type Claim, isSameVersion } from './claims.ts';
 import type { DraftFile, UpgradeProblem, UpgradeSource } from './upgrade-announcement.ts';
 
 /** The draft of an upcoming upgrade. */

@@ -1,3 +1,5 @@
+import { isSameHeight } from '../fork/fork-position.ts';
+import { bareVersion } from '../release/import/version-text.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import type { CalendarFacts, ManifestFacts, RolloutFacts, UpgradeIdentity } from './calendar-facts.ts';
 import type { AnnouncementStatus, RecordedAnnouncement } from './upgrade-announcement.ts';
@@ -68,4 +70,111 @@ function rolloutClaim(rollout: RolloutFacts, { stored }: CalendarFacts, announce
   const founds = (height ?? startAt) !== null && stands && !follows;
   const claim = { ref: `rollout:${id}`, founds, binary, plan, version, height, linkedKey: linked?.key, rollout };
   return { ...claim, origin: 'rollout', status: 'scheduled' };
+}
+
+/** The claims about one upgrade. Its plan and height are those of the claim that founded it. */
+export interface MergedUpgrade extends Omit<UpgradeIdentity, 'version'> {
+  readonly key: string;
+  readonly claims: Claim[];
+}
+
+const LIVELINESS: Readonly<Record<AnnouncementStatus, number>> = { scheduled: 2, proposed: 1, cancelled: 0 };
+
+/**
+ * Groups claims by upgrade. The most specific and authoritative claims found upgrades, and the rest join the one that
+ * fits best. Two plans never merge: one that comes back at another height is another upgrade.
+ */
+export function mergeClaims(claims: readonly Claim[]): MergedUpgrade[] {
+  const upgrades = new Map<string, MergedUpgrade>();
+  for (const claim of claims.toSorted((a, b) => turnOf(a) - turnOf(b) || byAuthority(a, b))) {
+    const key = keyOf(claim);
+    const home = upgrades.get(claim.linkedKey ?? '') ?? bestHome(claim, [...upgrades.values()]) ?? upgrades.get(key);
+    if (home !== undefined) home.claims.push(claim);
+    else if (claim.founds)
+      upgrades.set(key, { key, binary: claim.binary, plan: claim.plan, height: claim.height, claims: [claim] });
+  }
+  for (const upgrade of upgrades.values()) upgrade.claims.sort(byAuthority);
+  return [...upgrades.values()];
+}
+
+/** What the most authoritative origin says. The chain's current plan overrules a proposal that has passed. */
+export function statusOf({ claims }: MergedUpgrade): AnnouncementStatus {
+  const founders = claims.filter(({ founds }) => founds).sort(byAuthority);
+  const leading = founders.filter(({ origin }) => origin === founders[0]?.origin);
+  const plans = leading.filter(({ announcement }) => announcement?.currentPlan);
+  const says = (among: readonly Claim[], status: AnnouncementStatus): boolean =>
+    among.some((claim) => claim.status === status);
+  if (says(plans.length > 0 ? plans : leading, 'scheduled')) return 'scheduled';
+  return says(leading, 'proposed') ? 'proposed' : 'cancelled';
+}
+
+/** The claims that may supply a version, files or text. Anyone can submit a proposal, so one that lost does not. */
+export function standingClaims(upgrade: MergedUpgrade): Claim[] {
+  const status = statusOf(upgrade);
+  const plan = upgrade.claims.find((claim) => claim.announcement?.currentPlan && claim.status === status);
+  return upgrade.claims.filter((claim) => {
+    if (claim.origin !== 'governance') return LIVELINESS[claim.status] >= LIVELINESS[status];
+    return claim === plan || status === 'cancelled' || claim.status === status;
+  });
+}
+
+/** Plan names are compared as Cosmovisor does, without case. */
+export function isSamePlan(a: string | null, b: string | null): boolean {
+  return a !== null && a.toLowerCase() === b?.toLowerCase();
+}
+
+export function isSameVersion(a: string | null, b: string | null): boolean {
+  return a !== null && b !== null && bareVersion(a) === bareVersion(b);
+}
+
+/** Whether a claim names the upgrade's height. */
+export function isAtHeight({ height, origin }: Claim, upgrade: MergedUpgrade): boolean {
+  if (height === null || upgrade.height === null) return false;
+  return origin === 'rollout' ? isSameHeight(upgrade.height, height) : height === upgrade.height;
+}
+
+function turnOf({ founds, origin, plan, height }: Claim): number {
+  if (!founds) return 5;
+  if (height === null) return plan === null ? 4 : 3;
+  if (origin === 'governance') return 0;
+  return plan === null ? 2 : 1;
+}
+
+function keyOf({ ref, binary, plan, version, height }: Claim): string {
+  if (plan !== null || height !== null) return JSON.stringify([binary, plan?.toLowerCase() ?? null, height]);
+  return JSON.stringify([binary, version === null ? ref : bareVersion(version)]);
+}
+
+function bestHome(claim: Claim, upgrades: readonly MergedUpgrade[]): MergedUpgrade | undefined {
+  const scored = upgrades.flatMap((upgrade) => {
+    const fit = upgrade.binary === claim.binary ? fitOf(claim, upgrade) : 0;
+    return fit === 0 ? [] : [{ upgrade, fit, life: LIVELINESS[statusOf(upgrade)] }];
+  });
+  return scored.sort((a, b) => b.fit - a.fit || b.life - a.life || (b.upgrade.height ?? 0) - (a.upgrade.height ?? 0))[0]
+    ?.upgrade;
+}
+
+/** How well a claim fits an upgrade of its component; 0 if it is about another. */
+function fitOf(claim: Claim, upgrade: MergedUpgrade): number {
+  if (claim.height !== null) return claim.origin === 'governance' ? 0 : fitByHeight(claim, upgrade);
+  if (claim.plan !== null) return Number(isSamePlan(claim.plan, upgrade.plan));
+  const isCancelled = statusOf(upgrade) === 'cancelled';
+  // A deadline of its own makes it more than the binary of a cancelled fork.
+  if (isCancelled && (claim.announcement?.dueAt ?? claim.rollout?.startAt ?? null) !== null) return 0;
+  const versions = standingClaims(upgrade).flatMap(({ version, founds }) => (founds && version ? [version] : []));
+  const names = versions.length > 0 ? versions : [upgrade.plan];
+  return Number(names.some((name) => isSameVersion(name, claim.version)));
+}
+
+function fitByHeight(claim: Claim, upgrade: MergedUpgrade): number {
+  const samePlan = isSamePlan(claim.plan, upgrade.plan);
+  const isLive = statusOf(upgrade) !== 'cancelled';
+  if (isAtHeight(claim, upgrade)) {
+    if (samePlan) return isLive ? 4 : 2;
+    // The registry's names are not always the plan's, and a wrong name in a manifest must be reported.
+    return Number(claim.plan === null || (claim.origin !== 'api' && isLive));
+  }
+  // The chain has moved the plan. A rollout stays with the height that it would swap at.
+  const mayFollow = claim.origin !== 'rollout' && upgrade.claims.some(({ origin }) => origin === 'governance');
+  return samePlan && isLive && mayFollow ? 3 : 0;
 }

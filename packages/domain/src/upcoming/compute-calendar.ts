@@ -1,12 +1,10 @@
-import { compareVersions, isSameMinor } from '../release/find/compare-versions.ts';
+import { compareVersions, isSameMinor, versionStep } from '../release/find/compare-versions.ts';
 import type { VersionScheme } from '../release/find/version-scheme.ts';
-import { versionStep } from '../release/find/version-step.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import { type CalendarFacts, isHeightReached, type StoredEntry } from './calendar-facts.ts';
 import { isUsable } from './choose-draft.ts';
-import { claimsOf } from './claims.ts';
+import { claimsOf, isSameVersion, type MergedUpgrade, mergeClaims, statusOf } from './claims.ts';
 import { type CalendarEntry, evaluateUpgrade } from './evaluate-upgrade.ts';
-import { isSameVersion, type MergedUpgrade, mergeClaims, statusOf } from './merge-claims.ts';
 import { type CancelCause, isClosed } from './upcoming-state.ts';
 
 export interface Calendar {

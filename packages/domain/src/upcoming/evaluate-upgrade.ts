@@ -1,3 +1,4 @@
+import type { KnownFork } from '../fork/known-fork.ts';
 import { hasNodeType, inUpgradeOrder } from '../node/node-types.ts';
 import { artifactKindOf, keyFor } from '../release/artifact-kind.ts';
 import { isPrerelease } from '../release/import/version-text.ts';
@@ -12,14 +13,22 @@ import {
   type StoredEntry,
 } from './calendar-facts.ts';
 import { type ChosenDraft, chooseDraft, isUsable, problemsOf } from './choose-draft.ts';
+import { type Claim, isAtHeight, isSamePlan, type MergedUpgrade, standingClaims, statusOf } from './claims.ts';
 import { type FleetProgress, fleetProgress } from './fleet-progress.ts';
-import { type ForkRelease, forkReleaseOf } from './fork-release.ts';
-import { type MergedUpgrade, standingClaims, statusOf } from './merge-claims.ts';
-import { ownWorkOf } from './own-work.ts';
-import { readinessOf } from './readiness.ts';
-import { type StateInput, stateOf } from './state-rule.ts';
+import { readinessOf, type StateInput, stateOf } from './state-rule.ts';
 import type { CancelCause } from './upcoming-state.ts';
 import type { RecordedAnnouncement, UpgradeProblem } from './upgrade-announcement.ts';
+
+/** The manifests and rollouts that would carry out an upgrade, and why others that name it would not. */
+export interface OwnWork {
+  readonly manifests: readonly ManifestFacts[];
+  /** Oldest first. */
+  readonly rollouts: readonly RolloutFacts[];
+  readonly problems: readonly UpgradeProblem[];
+}
+
+/** How the release of a fork is recognized. */
+export type ForkRelease = Pick<KnownFork, 'authority' | 'versions' | 'checksums' | 'scheme'>;
 
 /** One upcoming upgrade. */
 export interface CalendarEntry extends Omit<StoredEntry, 'id'> {
@@ -168,4 +177,73 @@ function platformGaps(draft: ChosenDraft | null, nodes: readonly FleetComponent[
     return `The draft has no ${kind} for the ${kind === 'image' ? 'containers' : 'nodes'} on ${node.platform}.`;
   });
   return [...new Set(messages)].sort().map((message) => ({ code: 'platform_missing', message, stops: false }));
+}
+
+/**
+ * Everything that names the release of an upgrade at a height, including fixes of it.
+ * @returns null if the upgrade is no fork. A rollout that is merely scheduled for a height makes none.
+ */
+function forkReleaseOf(
+  { plan, height }: MergedUpgrade,
+  standing: readonly Claim[],
+  draft: ChosenDraft | null,
+  scheme: ForkRelease['scheme'],
+): ForkRelease | null {
+  if (plan === null && height === null) return null;
+  const naming = standing.filter((claim) =>
+    claim.origin === 'rollout' ? claim.plan !== null : claim.announcement !== undefined || claim.height !== null,
+  );
+  if (naming.length === 0) return null;
+  const announced = naming.flatMap(({ announcement }) => announcement?.source ?? []);
+  const drafted = draft?.files.flatMap(({ checksum }) => checksum ?? []) ?? [];
+  return {
+    authority: announced.includes('governance') ? 'governance' : announced.length > 0 ? 'announcement' : 'operator',
+    versions: [...new Set(naming.flatMap(({ version }) => version ?? []))].sort(),
+    checksums: [...new Set([...drafted, ...naming.flatMap(({ manifest }) => manifest?.checksums ?? [])])].sort(),
+    ...(scheme && { scheme }),
+  };
+}
+
+function ownWorkOf(upgrade: MergedUpgrade, draft: ChosenDraft | null, bestHeight: number | null): OwnWork {
+  const isReached = isHeightReached(upgrade, bestHeight);
+  const fits = (claim: Claim): boolean => isReached || fitsFork(claim, upgrade);
+  const fitting = upgrade.claims.filter(fits);
+  const all = fitting.flatMap(({ manifest }) => manifest ?? []);
+  const written = all.filter(({ adopted }) => !adopted);
+  const adopted = all.filter(
+    (manifest) =>
+      manifest.adopted &&
+      isOfDraft(manifest, draft) &&
+      !written.some(({ nodeType }) => nodeType === null || nodeType === manifest.nodeType),
+  );
+  const rollouts = fitting.flatMap(({ rollout }) => rollout ?? []).sort(oldestFirst);
+  const isActive = ({ status }: RolloutFacts): boolean => !isEndedRollout(status);
+  const misfits = upgrade.claims.filter((claim) => {
+    if (fits(claim)) return false;
+    // A rollout can add the height that its manifest lacks.
+    return claim.rollout ? isActive(claim.rollout) : claim.manifest?.adopted === false && !rollouts.some(isActive);
+  });
+  return { manifests: [...written, ...adopted], rollouts, problems: misfits.map((claim) => misfit(claim, upgrade)) };
+}
+
+/** A binary that is installed before its plan's height crashes, and one that waits for another plan is never swapped. */
+function fitsFork(claim: Claim, upgrade: MergedUpgrade): boolean {
+  if (upgrade.plan === null || upgrade.height === null) return true;
+  return isAtHeight(claim, upgrade) && (claim.plan === null || isSamePlan(claim.plan, upgrade.plan));
+}
+
+function isOfDraft({ checksums }: ManifestFacts, draft: ChosenDraft | null): boolean {
+  if (draft === null) return false;
+  const drafted = draft.files.flatMap(({ checksum, files = [] }) => [
+    checksum,
+    ...files.flatMap((file) => file.checksum ?? []),
+  ]);
+  return checksums.length === drafted.length && drafted.every((checksum) => checksums.includes(checksum ?? ''));
+}
+
+function misfit({ origin, manifest, rollout, plan, height }: Claim, upgrade: MergedUpgrade): UpgradeProblem {
+  const what = manifest ? `Manifest ${manifest.upgradeId}` : `Rollout ${rollout?.id}`;
+  const has = height === null ? 'has no fork' : `is for ${plan === null ? '' : `plan "${plan}" at `}height ${height}`;
+  const message = `${what} ${has}, but the upgrade is plan "${upgrade.plan}" at height ${upgrade.height}.`;
+  return { code: `${origin}_mismatch`, message, stops: false };
 }

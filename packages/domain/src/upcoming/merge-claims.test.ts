@@ -2,9 +2,8 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seededShuffle } from '../rollout/batching/seeded-random.ts';
 import { draftOf, factsOf, manifestOf, rolloutOf, said, storedOf } from '../testing/calendar-world.ts';
-import { claimsOf } from './claims.ts';
+import { claimsOf, mergeClaims } from './claims.ts';
 import { computeCalendar } from './compute-calendar.ts';
-import { mergeClaims } from './merge-claims.ts';
 import { ANNOUNCEMENT_STATUSES, UPGRADE_SOURCES } from './upgrade-announcement.ts';
 
 const RUNS = { seed: 23, numRuns: 150 };

@@ -1,6 +1,5 @@
 import { type ForkClient, forkAt, scheduleOf, type UnreadyNode, unreadyNodes } from '../timed-fork/node-standing.ts';
-import { CANCELLED_TEXT } from './readiness.ts';
-import { MISSED_AFTER_MS } from './state-rule.ts';
+import { CANCELLED_TEXT, MISSED_AFTER_MS } from './state-rule.ts';
 import type { CancelCause, UpcomingState } from './upcoming-state.ts';
 import type { UpgradeProblem } from './upgrade-announcement.ts';
 

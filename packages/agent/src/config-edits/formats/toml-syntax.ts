@@ -1,4 +1,4 @@
-import { NO_BREAK_SPACE } from '@hoodcloud/contracts/yaml/paste-problems';
+import { NO_BREAK_SPACE } from '@hoodcloud/contracts/yaml/yaml-problem';
 import { isKeyWithin, type KeyPath } from '@hoodcloud/domain/config/config-key';
 import { type AST, ParseError, parseTOML } from 'toml-eslint-parser';
 import { addItem, type Bracketed, removeItem } from './bracketed-items.ts';

@@ -1,5 +1,4 @@
-import { pasteProblem } from '@hoodcloud/contracts/yaml/paste-problems';
-import { YAML_LIMITS, YamlProblem } from '@hoodcloud/contracts/yaml/yaml-problem';
+import { pasteProblem, YAML_LIMITS, YamlProblem } from '@hoodcloud/contracts/yaml/yaml-problem';
 import { limitedTokens } from '@hoodcloud/contracts/yaml/yaml-source';
 import { type Alias, Composer, isAlias, isScalar, isSeq, type ParsedNode, type YAMLMap } from 'yaml';
 import { MAX_YAML_TOKENS, requireShallow } from './config-limits.ts';

@@ -5,7 +5,7 @@ import type {
   Setting,
 } from '@hoodcloud/contracts/presets/clients/recognition';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
-import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/json-path';
+import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { isWithin } from '../../host/resolve-links.ts';
 import { storedPath } from '../facts/service-paths.ts';

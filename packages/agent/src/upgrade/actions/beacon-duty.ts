@@ -1,4 +1,4 @@
-import { blockingDuty } from '@hoodcloud/domain/node/duty-windows';
+import { blockingDuty } from '@hoodcloud/domain/node/node-duty';
 import type { BeaconDuty, VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
 import { BeaconApi, BeaconFailure } from '../../probes/beacon-api.ts';

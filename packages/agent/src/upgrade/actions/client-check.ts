@@ -4,7 +4,7 @@ import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import type { Query, Recognition } from '@hoodcloud/contracts/presets/clients/recognition';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
-import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/json-path';
+import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
 import { optionValues } from '../../discovery/commands/arguments.ts';
 import { variablesOf } from '../../discovery/commands/unit-command.ts';
 import { query } from '../../discovery/live/query-node.ts';

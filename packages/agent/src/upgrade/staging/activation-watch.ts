@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isPermanentError } from '@hoodcloud/domain/attempt/permanent-error';
+import { isPermanentError } from '@hoodcloud/domain/attempt/failure-class';
 import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
 import { untilTick } from '../../host/timers.ts';

@@ -6,7 +6,7 @@ import {
   nodeMetricsSchema,
 } from '@hoodcloud/contracts/http/node-monitoring';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
-import { validatorListQuerySchema, validatorPageSchema } from '@hoodcloud/contracts/http/validators';
+import { validatorListQuerySchema, validatorPageSchema } from '@hoodcloud/contracts/http/signing';
 import type { FastifyInstance } from 'fastify';
 import { readNodeLogs } from '../../commands/node-logs.ts';
 import type { Database } from '../../db/database.ts';

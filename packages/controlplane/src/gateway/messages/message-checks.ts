@@ -1,5 +1,5 @@
 import type { ComponentReport, Hello, JoinRequest } from '@hoodcloud/contracts/wire/agent-v1';
-import { MAX_SERIES } from '@hoodcloud/domain/health/probe-limits';
+import { MAX_SERIES } from '@hoodcloud/domain/health/probe-value';
 import { RUNTIME_NAMES } from '../../health/component-store.ts';
 import { BadMessageError } from '../sessions/gateway-error.ts';
 

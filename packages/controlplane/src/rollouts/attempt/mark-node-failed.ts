@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { type ConfigDrift, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
-import { isAbandoned } from '@hoodcloud/domain/rollout/decide/stalled-answer';
+import { isAbandoned } from '@hoodcloud/domain/rollout/decide/decide-next';
 import { type AgentCommandRow, findCommand, resultOf } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import type { Database, Db } from '../../db/database.ts';

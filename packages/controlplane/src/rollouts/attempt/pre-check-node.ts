@@ -3,7 +3,7 @@ import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { evaluateAttemptStart } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { purposeOf } from '@hoodcloud/domain/rollout/gates/start-gate';
-import { hasUnknownOutcome } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
+import { hasUnknownOutcome } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import type { Database, Db } from '../../db/database.ts';

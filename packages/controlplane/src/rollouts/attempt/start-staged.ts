@@ -1,6 +1,6 @@
 import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { selectStagedStarts } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { decideNext } from '@hoodcloud/domain/rollout/decide/decide-next';
-import { selectStagedStarts } from '@hoodcloud/domain/rollout/decide/staged-starts';
 import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { DomainError } from '@hoodcloud/domain/state/errors';

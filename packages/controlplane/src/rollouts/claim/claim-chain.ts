@@ -5,7 +5,7 @@ import {
   type Claimant,
   decideClaim,
 } from '@hoodcloud/domain/fork/chain-claim';
-import { effectiveControls } from '@hoodcloud/domain/state/effective-controls';
+import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';

@@ -2,7 +2,7 @@ import type { RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { controlFacts, controlVerdict } from '@hoodcloud/domain/rollout/decide/control-verdict';
 import { startApprovalDue } from '@hoodcloud/domain/rollout/gates/trust';
-import { isFailure } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
+import { isFailure } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import { isSamePerson, SAME_PERSON_ADVICE } from '../../auth/same-person.ts';

@@ -1,5 +1,5 @@
 import type { RolloutOverrides } from '@hoodcloud/contracts/http/policies';
-import { type HeldRule, heldRules } from '@hoodcloud/domain/rollout/gates/held-rules';
+import { type HeldRule, heldRules } from '@hoodcloud/domain/rollout/gates/start-gates';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { isSamePerson, SAME_PERSON_ADVICE } from '../../auth/same-person.ts';
 import type { Db } from '../../db/database.ts';

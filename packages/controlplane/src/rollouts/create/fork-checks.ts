@@ -1,7 +1,7 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { ChainClaim } from '@hoodcloud/domain/fork/chain-claim';
 import { forkText, setsHaltHeight } from '@hoodcloud/domain/fork/fork';
-import { exceedsQuorum, quorumAdvice } from '@hoodcloud/domain/fork/restart-pace';
+import { exceedsQuorum, quorumAdvice } from '@hoodcloud/domain/fork/staging';
 import { releaseSpecOf } from '../release/release-spec.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
 import type { RolloutDraft } from './rollout-draft.ts';

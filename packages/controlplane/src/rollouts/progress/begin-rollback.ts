@@ -1,5 +1,5 @@
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
-import { effectiveControls } from '@hoodcloud/domain/state/effective-controls';
+import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import { isEndedRollout, ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/state/rollout-status';
 import type { Database, Db } from '../../db/database.ts';
 import { claimantOf, makeWay } from '../claim/claim-chain.ts';

@@ -1,12 +1,12 @@
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
-import { acceptsLateNodes } from '@hoodcloud/domain/rollout/batching/late-nodes';
+import { acceptsLateNodes } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { NEXT_WAVE_MS } from '@hoodcloud/domain/rollout/batching/wave';
 import { controlReason } from '@hoodcloud/domain/rollout/decide/active-pause';
+import { startsTogether } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { decideNext } from '@hoodcloud/domain/rollout/decide/decide-next';
 import { SUMMARIES } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
 import { silentAttempts } from '@hoodcloud/domain/rollout/decide/silent-attempts';
-import { startsTogether } from '@hoodcloud/domain/rollout/decide/staged-starts';
 import { decisionContext } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { earliest } from '@hoodcloud/domain/rollout/snapshot/drain';
 import type { NodeToRun, RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';

@@ -3,7 +3,7 @@ import type { AttemptFacts, CommandFacts } from '@hoodcloud/domain/explain/expla
 import { explainNode } from '@hoodcloud/domain/explain/explain-node';
 import { explainRollout, type RolloutExplanation } from '@hoodcloud/domain/explain/explain-rollout';
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
-import { wantsAttempt } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
+import { wantsAttempt } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { attemptId, COMMAND_STATUSES } from '@hoodcloud/domain/state/agent-operation';
 import type { Db } from '../../db/database.ts';
 import { reasonView, storedReason, storedReasons } from '../../http/reason-view.ts';

@@ -1,4 +1,4 @@
-import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
+import type { ForkProgress } from '@hoodcloud/contracts/http/fork';
 import { hasQuorum, votedShare } from '@hoodcloud/domain/fork/consensus-round';
 import type { Fork } from '@hoodcloud/domain/fork/fork';
 import {
@@ -9,8 +9,8 @@ import {
   nodeReadiness,
 } from '@hoodcloud/domain/fork/fork-readiness';
 import { evaluateFork, type ForkFacts, type ForkNode, type ForkState } from '@hoodcloud/domain/fork/fork-verdict';
-import { expectedAt } from '@hoodcloud/domain/health/block-rate';
-import type { ChainFacts } from '@hoodcloud/domain/health/chain-facts';
+import type { ChainFacts } from '@hoodcloud/domain/health/chain-height';
+import { expectedAt } from '@hoodcloud/domain/health/chain-height';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../../db/database.ts';

@@ -1,6 +1,6 @@
 import { controlFacts, controlVerdict } from '@hoodcloud/domain/rollout/decide/control-verdict';
 import { needsUpgrade } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
-import { hasUnknownOutcome, wantsAttempt } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
+import { hasUnknownOutcome, wantsAttempt } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import type { RolloutNodeFacts, RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { ROLLOUT_CONTROLS, type RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import type { Db } from '../../db/database.ts';

@@ -1,7 +1,7 @@
 import type { Page, PageQuery, ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { RolloutNodeLogs, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { failureClassOf } from '@hoodcloud/domain/attempt/failure-class';
-import { isFailure } from '@hoodcloud/domain/rollout/snapshot/rollout-rows';
+import { isFailure } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { AGENT_OPERATIONS, type AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
 import { sql } from 'kysely';

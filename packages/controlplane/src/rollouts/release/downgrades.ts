@@ -1,5 +1,5 @@
 import type { DowngradeView } from '@hoodcloud/contracts/http/rollout-plan';
-import { type DatedVersion, findDowngrade } from '@hoodcloud/domain/release/find/downgrade';
+import { type DatedVersion, findDowngrade } from '@hoodcloud/domain/release/find/compare-versions';
 import { versionKey } from '@hoodcloud/domain/release/find/version-scheme';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';

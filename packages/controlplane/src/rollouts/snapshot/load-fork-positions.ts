@@ -1,6 +1,6 @@
 import type { Fork } from '@hoodcloud/domain/fork/fork';
 import { type ForkPosition, isSameHeight } from '@hoodcloud/domain/fork/fork-position';
-import type { ChainFacts } from '@hoodcloud/domain/health/chain-facts';
+import type { ChainFacts } from '@hoodcloud/domain/health/chain-height';
 import type { FleetNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';

@@ -1,4 +1,4 @@
-import type { ChainFacts } from '@hoodcloud/domain/health/chain-facts';
+import type { ChainFacts } from '@hoodcloud/domain/health/chain-height';
 import type { QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
 import type { RuleOverride } from '@hoodcloud/domain/policy/rule-override';
 import {
@@ -8,7 +8,7 @@ import {
   type TrustRules,
 } from '@hoodcloud/domain/release/trust-rules';
 import { askedNodes, type FleetlessSnapshot } from '@hoodcloud/domain/rollout/decide/asked-nodes';
-import { decidesByBatch } from '@hoodcloud/domain/rollout/decide/decides-by-batch';
+import { decidesByBatch } from '@hoodcloud/domain/rollout/decide/decide-next';
 import { isTrusted } from '@hoodcloud/domain/rollout/gates/trust';
 import type { FleetNodeFacts, RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import type { RolloutControl } from '@hoodcloud/domain/state/rollout-control';

@@ -1,4 +1,4 @@
-import { type BatchOrderView, batchOrderSchema } from '@hoodcloud/contracts/http/batch-order';
+import { type BatchOrderView, batchOrderSchema } from '@hoodcloud/contracts/http/rollout-options';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import type { BatchOrder } from '@hoodcloud/domain/rollout/batching/batch-order';

@@ -1,6 +1,6 @@
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
-import { isLate, lateBatches } from '@hoodcloud/domain/rollout/batching/late-nodes';
+import { isLate, lateBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { appendEvent } from '../../events/append-event.ts';

@@ -1,6 +1,6 @@
 import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
-import { type AcceptHashRequest, acceptHashSchema } from '@hoodcloud/contracts/http/accept-hash';
 import { type UpcomingUpgradeView, upcomingUpgradeSchema } from '@hoodcloud/contracts/http/upcoming';
+import { type AcceptHashRequest, acceptHashSchema } from '@hoodcloud/contracts/http/upcoming-requests';
 import { draftOutlook } from '@hoodcloud/domain/release-watch/draft-gaps';
 import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { RecordedAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';

@@ -1,5 +1,5 @@
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
-import { archiveKind } from '@hoodcloud/domain/release/import/download-address';
+import { archiveKind } from '@hoodcloud/domain/release/import/announcement';
 import { isUploadUrl, UPLOADS_ORIGIN } from '@hoodcloud/domain/release/stored-file';
 import { draftOutlook, withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
 import type { RecordedAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';

@@ -1,8 +1,8 @@
 import { followPlanInfo } from '@hoodcloud/contracts/releases/follow-plan-info';
 import { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
 import { fetchSmall } from '@hoodcloud/contracts/releases/release-http';
+import { INFO_PLACE } from '@hoodcloud/domain/governance/governance-announcements';
 import type { ChainPlan } from '@hoodcloud/domain/governance/governance-state';
-import { INFO_PLACE } from '@hoodcloud/domain/governance/plan-draft';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { importDefect } from '@hoodcloud/domain/release/import/import-defects';
 import { type PlanBinaries, readPlanInfo } from '@hoodcloud/domain/release/import/upgrade-plan';

@@ -1,5 +1,5 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
-import { type GovernanceWatch, governanceWatchSchema } from '@hoodcloud/contracts/files/watch-governance';
+import { type GovernanceWatch, governanceWatchSchema } from '@hoodcloud/contracts/files/profile-watch';
 import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
 
 /** A chain whose governance is read. */

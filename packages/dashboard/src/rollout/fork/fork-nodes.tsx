@@ -1,4 +1,4 @@
-import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
+import type { ForkProgress } from '@hoodcloud/contracts/http/fork';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { TextInput } from '@mantine/core';
 import { useState } from 'react';

@@ -1,5 +1,5 @@
 import './fork.css';
-import type { ForkProgress } from '@hoodcloud/contracts/http/fork-progress';
+import type { ForkProgress } from '@hoodcloud/contracts/http/fork';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { signingFaultsText } from '@hoodcloud/contracts/http/signing-text';
 import { forkCountdownText, forkReadinessText } from '@hoodcloud/contracts/http/view-text';

@@ -1,5 +1,5 @@
 import { bareVersion, isPrerelease } from '../import/version-text.ts';
-import { publishedVersion, reportedVersion, type VersionScheme } from './version-scheme.ts';
+import { publishedVersion, reportedVersion, type VersionScheme, versionKey } from './version-scheme.ts';
 
 interface Version {
   /** The text before the first number, such as `stable` in `stable2512-2`. */
@@ -91,4 +91,72 @@ export function isSameMinor(a: string, b: string, scheme?: VersionScheme): boole
 /** Whether the two are numbered alike, so that later releases of one can be compared with the other. */
 export function isSameNumbering(a: string, b: string, scheme?: VersionScheme): boolean {
   return parsePair(a, b, scheme) !== null;
+}
+
+/** The steps that a policy can allow, smallest first. */
+export const RELEASE_STEPS = ['patch', 'minor'] as const;
+export type ReleaseStep = (typeof RELEASE_STEPS)[number];
+
+/** `unknown`: one of the versions is missing, or is a name or a commit. */
+export type VersionStep = ReleaseStep | 'major' | 'same' | 'downgrade' | 'unknown';
+
+/** The step from one version to another. Below 1.0.0 the minor number marks breaking changes, so it counts as major. */
+export function versionStep(from: string | null, to: string | null, scheme?: VersionScheme): VersionStep {
+  const order = from === null || to === null ? null : compareVersions(to, from, scheme);
+  if (from === null || to === null || order === null) return 'unknown';
+  if (order <= 0) return order === 0 ? 'same' : 'downgrade';
+  if (isSameMinor(from, to, scheme)) return 'patch';
+  const major = majorOf(reportedVersion(from, scheme));
+  return major === majorOf(reportedVersion(to, scheme)) && major !== 0 ? 'minor' : 'major';
+}
+
+function majorOf(version: string): number {
+  return Number(/\d+/.exec(bareVersion(version))?.[0]);
+}
+
+/** Whether `to` is known to be newer than `from`. */
+export function isNewer(to: string | null, from: string | null, scheme?: VersionScheme): boolean {
+  return ['patch', 'minor', 'major'].includes(versionStep(from, to, scheme));
+}
+
+/** Whether a version has a suffix after a hyphen. That makes it a pre-release or a variant, such as `-mocha`. */
+export function hasSuffix(version: string): boolean {
+  return /^[\d.]+-/.test(bareVersion(version));
+}
+
+export interface DatedVersion {
+  readonly version: string;
+  /** Epoch milliseconds; null if unknown. */
+  readonly releasedAt: number | null;
+}
+
+export interface Downgrade {
+  readonly by: 'number' | 'date';
+  readonly message: string;
+}
+
+/** The UTC day of a release, or the one in a name such as `nightly-2026-08-21`. Fixes reach several lines on one day. */
+function dayOf({ version, releasedAt }: DatedVersion): string | null {
+  if (releasedAt !== null) return new Date(releasedAt).toISOString().slice(0, 10);
+  const found = /(?<![\da-f])(20\d\d)[-.]?(0[1-9]|1[0-2])[-.]?([0-3]\d)(?![\da-f])/.exec(version);
+  return found ? found.slice(1).join('-') : null;
+}
+
+/**
+ * Whether the target is older than what runs; null if it is not, or nothing says so. A higher number can be older: the
+ * first release of a line lacks the fixes and migrations that were backported to the previous line since.
+ */
+export function findDowngrade(running: DatedVersion, target: DatedVersion, scheme?: VersionScheme): Downgrade | null {
+  if (versionKey(running.version, scheme) === versionKey(target.version, scheme)) return null;
+  const risk = `It may lack fixes, and may not read the data that ${running.version} wrote.`;
+  if ((compareVersions(target.version, running.version, scheme) ?? 0) < 0) {
+    return {
+      by: 'number',
+      message: `This is a downgrade: ${target.version} is lower than ${running.version}. ${risk}`,
+    };
+  }
+  const [from, to] = [dayOf(running), dayOf(target)];
+  if (from === null || to === null || to >= from) return null;
+  const dates = `${target.version} (${to}) was released before ${running.version} (${from})`;
+  return { by: 'date', message: `This is a downgrade by date: ${dates}. ${risk}` };
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findDowngrade } from './downgrade.ts';
+import { findDowngrade } from './compare-versions.ts';
 
 function dated(text: string) {
   const [version = '', at] = text.split(' ');

@@ -1,8 +1,7 @@
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { bareVersion } from '../import/version-text.ts';
-import { compareBaseVersions, compareVersions } from './compare-versions.ts';
+import { compareBaseVersions, compareVersions, hasSuffix } from './compare-versions.ts';
 import { reportedVersion, type VersionScheme, versionKey } from './version-scheme.ts';
-import { hasSuffix } from './version-step.ts';
 
 /** A release and the versions that it upgrades from: `v1.4.2`, `1.4.x` or `>=1.4.0`. With none, it takes any. */
 export interface UpgradeStep {

@@ -4,13 +4,11 @@ import { forkOfRelease, type KnownFork } from '../../fork/known-fork.ts';
 import { checkpointPolicy } from '../../plan/checkpoint-policy.ts';
 import { whyNotComparable } from '../../release-watch/fleet-versions.ts';
 import { componentReleases, wantedReleases } from '../../release-watch/wanted-releases.ts';
-import { compareBaseVersions, compareVersions } from './compare-versions.ts';
-import { findDowngrade } from './downgrade.ts';
+import { compareBaseVersions, compareVersions, findDowngrade, versionStep } from './compare-versions.ts';
 import { publishedRelease } from './github-release.ts';
 import { latestRelease } from './latest-release.ts';
 import { sourceRefusal, sourceRuleOf } from './upgrade-path.ts';
 import { publishedVersion, reportedVersion, type VersionScheme, versionKey } from './version-scheme.ts';
-import { versionStep } from './version-step.ts';
 
 const NAMED = { names: { stable2512: '1.21', stable2603: '1.22' } };
 const NETWORKS = { networks: ['mocha', 'arabica'] };

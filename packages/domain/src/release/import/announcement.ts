@@ -1,4 +1,5 @@
-import type { AnnouncedLocation, ImportDefect } from './import-defects.ts';
+import type { AnnouncedLocation, ImportDefect, ImportDefectCode } from './import-defects.ts';
+import { bareVersion } from './version-text.ts';
 
 /** A file that an announcement names for a platform; texts as they were announced. */
 export interface AnnouncedFile extends AnnouncedLocation {
@@ -87,4 +88,86 @@ export function asText(value: unknown): string | null {
 export function heightOf(value: unknown): number | null {
   const height = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value;
   return typeof height === 'number' && Number.isInteger(height) && height > 0 ? height : null;
+}
+
+/** GitHub's pages for a release, a directory or a file, and its archives of source code. */
+const NOT_A_DOWNLOAD = /^\/[^/]+\/[^/]+(\/?$|\/(releases(\/?$|\/tag\/|\/latest\/?$)|tree\/|blob\/|archive\/))/;
+
+/** Why an announced URL cannot be downloaded as a binary; null if it can. */
+export function addressDefect(
+  url: string,
+): 'image_only' | 'url_malformed' | 'url_not_download' | 'url_not_https' | null {
+  if (/^(docker|oci):\/\//i.test(url)) return 'image_only';
+  if (!URL.canParse(url)) {
+    return /^[a-z0-9.-]+(:\d+)?(\/[\w.-]+)+(:[\w.-]+|@sha256:[0-9a-f]+)$/.test(url) ? 'image_only' : 'url_malformed';
+  }
+  const { protocol, host, pathname, searchParams } = new URL(url);
+  // A checksum that was appended without its `?` becomes part of the file name.
+  if (/\Wchecksum=/.test(pathname)) return 'url_malformed';
+  if (host === 'github.com' && NOT_A_DOWNLOAD.test(pathname) && !searchParams.has('raw')) return 'url_not_download';
+  if (protocol === 'https:') return null;
+  return protocol === 'http:' ? 'url_not_https' : 'url_malformed';
+}
+
+/** The release tag in a download URL of GitHub or a similar host. A monorepo's tag may contain `/`. */
+export function releaseInAddress(url: string): string | null {
+  const tag = /^[^?#]*?\/releases\/download\/([^?#]+)\/[^/?#]*(?:[?#]|$)/.exec(url)?.[1];
+  return tag === undefined ? null : decoded(tag);
+}
+
+/** Whether a tag is that of a version, possibly with a build's timestamp after it. */
+export function isReleaseOf(tag: string, version: string): boolean {
+  return [tag, tag.replace(/-\d{8,}$/, '')].some((one) => bareVersion(one) === bareVersion(version));
+}
+
+/** By the file's name. Null for a binary or a Debian package, which have no member to name. */
+export function archiveKind(url: string): 'archive' | 'unsupported' | null {
+  const name = fileNameOf(url).toLowerCase();
+  if (/\.(tar\.(gz|xz|bz2|zst)|tgz|txz|tbz2?|zip)$/.test(name)) return 'archive';
+  return /\.(tar|gz|xz|bz2|zst|lz4|7z|rar|rpm|dmg|pkg)$/.test(name) ? 'unsupported' : null;
+}
+
+/** What an announced checksum is: a SHA-256, or what is wrong with it. */
+export interface ChecksumReading {
+  /** `sha256:<64 hex>`; null if unusable. A hash without an algorithm must still be verified against the file. */
+  readonly checksum: string | null;
+  readonly defect: ImportDefectCode | null;
+  readonly params: Readonly<Record<string, string>>;
+}
+
+/** Hash algorithms by their length in hex digits. */
+const LENGTHS: Readonly<Record<number, string>> = { 32: 'MD5', 40: 'SHA-1', 96: 'SHA-384', 128: 'SHA-512' };
+
+/**
+ * Reads `sha256:<hex>`, or a bare hash if its source says that it is SHA-256. Nothing is trimmed, padded or assumed: 65
+ * digits are not a mistyped SHA-256, and 64 bare digits may be another algorithm.
+ * @param says the algorithm that the source implies; null if only the text can name it
+ */
+export function readAnnouncedChecksum(text: string, says: 'sha256' | null = null): ChecksumReading {
+  const bad = (defect: ImportDefectCode, more: Record<string, string> = {}) => ({
+    checksum: null,
+    defect,
+    params: { checksum: text, ...more },
+  });
+  const [, named, digits = ''] = /^(?:([A-Za-z0-9-]+):)?(.*)$/s.exec(text.trim()) ?? [];
+  const algorithm = named?.toLowerCase() ?? says;
+  if (algorithm !== null && algorithm !== 'sha256' && algorithm !== 'sha-256') {
+    return bad('checksum_wrong_algorithm', { algorithm: algorithm.toUpperCase() });
+  }
+  const hex = /^[0-9a-f]+$/i.test(digits);
+  const byLength = hex ? LENGTHS[digits.length] : undefined;
+  if (byLength !== undefined) return bad('checksum_wrong_algorithm', { algorithm: `${byLength} by its length` });
+  if (!hex || digits.length !== 64) {
+    const length = hex ? `${digits.length}` : `${digits.length} characters, not all hex digits`;
+    return bad('checksum_malformed', { length });
+  }
+  const checksum = `sha256:${digits.toLowerCase()}`;
+  if (algorithm === null) return { checksum, defect: 'checksum_without_algorithm', params: { checksum: text } };
+  if (digits !== digits.toLowerCase()) return { checksum, defect: 'checksum_upper_case', params: { checksum: text } };
+  return { checksum, defect: null, params: {} };
+}
+
+/** A comparison key that is equal for two notations of one SHA-256. Any other text must match exactly. */
+export function sameHash({ text, says }: AnnouncedChecksum): string {
+  return readAnnouncedChecksum(text, says).checksum ?? text;
 }

@@ -4,9 +4,10 @@ import {
   asRecord,
   asText,
   heightOf,
+  isReleaseOf,
   NOTHING_ANNOUNCED,
+  releaseInAddress,
 } from './announcement.ts';
-import { isReleaseOf, releaseInAddress } from './download-address.ts';
 import { type AnnouncedLocation, type ImportDefect, importDefect } from './import-defects.ts';
 import { readBinaries } from './upgrade-plan.ts';
 import { bareVersion, isPrerelease } from './version-text.ts';

@@ -1,7 +1,15 @@
 import type { ArtifactSignature } from '../target-artifact.ts';
-import { readAnnouncedChecksum, sameHash } from './announced-checksum.ts';
-import { type AnnouncedFile, type Announcement, fileNameOf } from './announcement.ts';
-import { addressDefect, archiveKind, isReleaseOf, releaseInAddress } from './download-address.ts';
+import {
+  type AnnouncedFile,
+  type Announcement,
+  addressDefect,
+  archiveKind,
+  fileNameOf,
+  isReleaseOf,
+  readAnnouncedChecksum,
+  releaseInAddress,
+  sameHash,
+} from './announcement.ts';
 import { type ImportDefect, importDefect } from './import-defects.ts';
 import { contradiction, isKnownPlatform, platformInName } from './platform-name.ts';
 

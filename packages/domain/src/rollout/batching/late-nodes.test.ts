@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { reason } from '../../reasons/reasons.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { RolloutFacts } from '../snapshot/rollout-snapshot.ts';
-import { acceptsLateNodes, isLate, type LateCandidate, lateBatches } from './late-nodes.ts';
+import { acceptsLateNodes, isLate, type LateCandidate, lateBatches } from './batch-plan.ts';
 
 const finish = (code: 'all_nodes_ended' | 'no_eligible_targets' | 'failure_threshold_exceeded'): RolloutDecision => ({
   kind: 'finish',

@@ -1,5 +1,5 @@
+import { isOffered } from '../snapshot/decision-context.ts';
 import { MAX_NODES_PER_ANSWER, OFFER_AGAIN_AFTER_MS } from '../snapshot/rollout-decision.ts';
-import { isOffered } from '../snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 
 /** Outstanding offers allowed until Temporal's pace is known. At four nodes a second it takes them all in time. */

@@ -1,8 +1,6 @@
 import { REASONS, type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
-import { catchUpTimedOut } from '../gates/catching-up.ts';
-import { chainHaltedReason } from '../gates/chain-halted.ts';
-import { regressionPause } from '../gates/upgraded-nodes.ts';
+import { catchUpTimedOut, chainHaltedReason, regressionPause } from '../gates/chain-gates.ts';
 import type { DecisionContext } from '../snapshot/decision-context.ts';
 import { stalledReason } from '../snapshot/health-holds.ts';
 import { canaryPauseReason } from '../strategy/canary.ts';

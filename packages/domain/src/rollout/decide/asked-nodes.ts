@@ -1,7 +1,7 @@
-import { effectiveControls } from '../../state/effective-controls.ts';
 import { isInFlight } from '../../state/node-upgrade-status.ts';
+import { effectiveControls } from '../../state/rollout-control.ts';
 import { roomInWave } from '../batching/wave.ts';
-import { wantsAttempt } from '../snapshot/rollout-rows.ts';
+import { wantsAttempt } from '../snapshot/decision-context.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { STRATEGIES } from '../strategy/strategies.ts';
 import { currentBatch } from './decide-upgrade.ts';

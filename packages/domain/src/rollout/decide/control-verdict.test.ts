@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { effectiveControls } from '../../state/effective-controls.ts';
-import { ROLLOUT_CONTROLS, type RolloutControlKind } from '../../state/rollout-control.ts';
+import { effectiveControls, ROLLOUT_CONTROLS, type RolloutControlKind } from '../../state/rollout-control.ts';
 import { ROLLOUT_STATUSES, type RolloutStatus } from '../../state/rollout-status.ts';
 import { aControl, aRow, aSnapshot, ended } from '../../testing/snapshot-builder.ts';
 import { type ControlFacts, controlFacts, controlVerdict } from './control-verdict.ts';

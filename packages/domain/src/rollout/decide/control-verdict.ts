@@ -1,12 +1,15 @@
-import { type EffectiveControls, effectiveControls } from '../../state/effective-controls.ts';
 import { isInFlight, type NodeUpgradeStatus } from '../../state/node-upgrade-status.ts';
-import { CONTROL_LEGAL_IN, type RolloutControlKind } from '../../state/rollout-control.ts';
+import {
+  CONTROL_LEGAL_IN,
+  type EffectiveControls,
+  effectiveControls,
+  type RolloutControlKind,
+} from '../../state/rollout-control.ts';
 import { isEndedRollout, type RolloutDirection, type RolloutStatus } from '../../state/rollout-status.ts';
 import type { MigrationType, RolloutStrategyName } from '../../state/rollout-strategy-name.ts';
 import { startApprovalDue } from '../gates/trust.ts';
-import { hasUnknownOutcome, wantsAttempt } from '../snapshot/rollout-rows.ts';
-import type { RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
-import { followsLeader } from '../snapshot/rollout-snapshot.ts';
+import { hasUnknownOutcome, wantsAttempt } from '../snapshot/decision-context.ts';
+import { followsLeader, type RolloutNodeFacts, type RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { canaryBatchEnded } from '../strategy/canary.ts';
 
 /** The node that a control names. */

@@ -1,17 +1,23 @@
+import type { HealthVerdict } from '../../health/health-verdict.ts';
 import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
-import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../../state/rollout-status.ts';
+import { effectiveControls, type RolloutControl } from '../../state/rollout-control.ts';
+import {
+  isEndedRollout,
+  ROLLOUT_TRANSITIONS,
+  type RolloutDirection,
+  type RolloutStatus,
+} from '../../state/rollout-status.ts';
 import { canTransition } from '../../state/transition.ts';
 import { standingTrustHolds } from '../gates/trust.ts';
 import { type DecisionContext, decisionContext } from '../snapshot/decision-context.ts';
 import { drain, earliest, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
 import { pauseIfStalled } from '../snapshot/health-holds.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
-import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
-import { followsLeader } from '../snapshot/rollout-snapshot.ts';
+import { followsLeader, type RolloutFacts, type RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { STRATEGIES } from '../strategy/strategies.ts';
 import { controlReason, isReasonCode } from './active-pause.ts';
-import { NOTHING, selectRetries } from './decide-retries.ts';
 import { decideRollback } from './decide-rollback.ts';
-import { decideUpgrade } from './decide-upgrade.ts';
+import { decideUpgrade, NOTHING, selectRetries } from './decide-upgrade.ts';
 import { SUMMARIES, withUnknownOutcomes } from './rollout-outcome.ts';
 import { rollbackIsDue } from './silent-attempts.ts';
 
@@ -118,4 +124,50 @@ export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecis
     return { kind: 'wait', status: 'running', until: null, reasons: [reason('targets_unresolved')] };
   }
   return throughRunning(context, pauseIfStalled(context, decideUpgrade(context)));
+}
+
+export interface StalledFacts {
+  /** When the check started waiting for an operator, in epoch milliseconds. */
+  readonly stalledAt: number;
+  readonly direction: RolloutDirection;
+  readonly rolloutStatus: RolloutStatus;
+}
+
+/**
+ * How an operator's controls resolve a stalled health check: `force` accepts the node, `rollback` rolls it back, and
+ * `cancel` leaves it as it is. Only a control sent after the stall may accept or stop the node, since whoever sent an
+ * earlier one did not know about the stall. A finished rollout no longer waits for an operator.
+ */
+export function answerToStall(
+  verdict: Extract<HealthVerdict, { kind: 'stalled' }>,
+  { stalledAt, direction, rolloutStatus }: StalledFacts,
+  controls: readonly RolloutControl[],
+): HealthVerdict {
+  const { force, cancel, rollback } = effectiveControls(controls);
+  const undo = direction === 'upgrade' ? rollback : null;
+  if (undo && undo.createdAt >= stalledAt) return { kind: 'failed', reasons: verdict.reasons };
+  if (undo || cancel || isEndedRollout(rolloutStatus)) {
+    return { kind: 'failed', reasons: [reason('health_check_abandoned'), ...verdict.reasons] };
+  }
+  if (force === null || force.createdAt < stalledAt) return verdict;
+  return { kind: 'healthy', reason: reason('passed_by_operator', { actor: force.actor }), catchingUp: false };
+}
+
+/** Whether a check with these reasons ended without a result, so that its node must not be stopped. */
+export function isAbandoned(reasons: readonly Reason[]): boolean {
+  return reasons[0]?.code === 'health_check_abandoned';
+}
+
+/**
+ * Whether the rollout's decisions stay the same without these two kinds of rows, which are most of a large one:
+ *
+ * - Untouched pending rows after the front, which is the first batch that has a pending row.
+ * - While any row is unfinished: succeeded rows from batch 1 to the front that started more than `PACE_MS` ago, and
+ *   before the latest start in those batches. The snapshot has their number as `succeededNotLoaded`.
+ *
+ * Staging, a rollback and the summary of a finished rollout read every row.
+ */
+export function decidesByBatch({ strategy, stage, activation = 'rollout', direction, status }: RolloutFacts): boolean {
+  if (STRATEGIES[strategy].inOneBatch || stage || activation !== 'rollout') return false;
+  return direction === 'upgrade' && (status === 'running' || status === 'paused');
 }

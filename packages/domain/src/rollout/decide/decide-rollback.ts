@@ -1,10 +1,9 @@
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { StartCandidate } from '../gates/start-gate.ts';
 import { type GateSelection, selectStarts } from '../gates/start-gates.ts';
-import type { DecisionContext } from '../snapshot/decision-context.ts';
+import { type DecisionContext, isOffered, wantsAttempt } from '../snapshot/decision-context.ts';
 import { drain, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
-import { isOffered, wantsAttempt } from '../snapshot/rollout-rows.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 import { activePause } from './active-pause.ts';
 import {

@@ -1,8 +1,7 @@
 import { FAILURE_CLASSES, type FailureClass } from '../../attempt/failure-class.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
-import { type DecisionContext, isForced } from '../snapshot/decision-context.ts';
-import { isFailure } from '../snapshot/rollout-rows.ts';
+import { type DecisionContext, isFailure, isForced } from '../snapshot/decision-context.ts';
 import type { RolloutFacts, RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 
 /** What the threshold compares. */

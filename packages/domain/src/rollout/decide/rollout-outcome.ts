@@ -1,5 +1,5 @@
 import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
-import { hasUnknownOutcome, isFailure } from '../snapshot/rollout-rows.ts';
+import { hasUnknownOutcome, isFailure } from '../snapshot/decision-context.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 
 type Rows = readonly RolloutNodeFacts[];

@@ -1,8 +1,7 @@
 import { isReconnecting } from '../../node/silence.ts';
-import type { EffectiveControls } from '../../state/effective-controls.ts';
+import type { EffectiveControls } from '../../state/rollout-control.ts';
 import { isEndedRollout } from '../../state/rollout-status.ts';
-import type { DecisionContext } from '../snapshot/decision-context.ts';
-import { wantsAttempt } from '../snapshot/rollout-rows.ts';
+import { type DecisionContext, wantsAttempt } from '../snapshot/decision-context.ts';
 import type { RolloutFacts, RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 
 /** Whether a requested rollback has not started yet. Only a newer request restarts a finished rollback. */

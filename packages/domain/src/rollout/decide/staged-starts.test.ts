@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aBudget, aNode, aRow, aSnapshot, ended, type SnapshotParts } from '../../testing/snapshot-builder.ts';
+import { selectStagedStarts } from './attempt-start.ts';
 import { decideNext } from './decide-next.ts';
-import { selectStagedStarts } from './staged-starts.ts';
 
 const now = 10_000;
 const staged = (nodeId: string) => aRow(nodeId, { stageState: 'staged' });

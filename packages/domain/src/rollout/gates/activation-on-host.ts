@@ -1,9 +1,8 @@
 import { hasStoodFor } from '../../fork/fork-position.ts';
 import { reason } from '../../reasons/reasons.ts';
-import { isHaltedForFork } from '../snapshot/halted-node.ts';
+import { isHaltedForFork } from '../snapshot/availability.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
-import { oncePerDecision } from './once-per-decision.ts';
-import { type GateContext, OPEN, type StartGate, wait } from './start-gate.ts';
+import { type GateContext, OPEN, oncePerDecision, type StartGate, wait } from './start-gate.ts';
 
 /** The poll interval, in milliseconds. A swap's result wakes the rollout, but a chain passing the height does not. */
 const RECHECK_MS = 5_000;

@@ -2,8 +2,7 @@ import { type BudgetFacts, budgetGroupOf, budgetLimit } from '../../policy/disru
 import { reason } from '../../reasons/reasons.ts';
 import { isDown, isMember, isUnavailable } from '../snapshot/availability.ts';
 import type { FleetNodeFacts } from '../snapshot/rollout-snapshot.ts';
-import { type GateContext, type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
-import { startingTally } from './starting-tally.ts';
+import { type GateContext, type Hold, OPEN, type StartGate, startingTally, wait } from './start-gate.ts';
 
 /** Other rollouts free slots without waking this one, so it polls. */
 const ASK_AGAIN_MS = 10_000;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aNode } from '../../testing/snapshot-builder.ts';
 import { WEEKDAYS, type Weekday } from '../../time/weekly-window.ts';
-import { firstStart, type TimeRules } from './first-start.ts';
+import { firstStart, type TimeRules } from './time-gates.ts';
 
 const at = (text: string) => Date.parse(`2026-06-${text}:00Z`);
 const now = at('10T12:00');

@@ -1,31 +1,20 @@
-import { isOverridden } from '../../policy/rule-override.ts';
+import { isOverridden, type OverridableRule } from '../../policy/rule-override.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
-import type { DecisionContext } from '../snapshot/decision-context.ts';
-import { isHaltedForFork } from '../snapshot/halted-node.ts';
+import { isEndedRollout } from '../../state/rollout-status.ts';
+import { isHaltedForFork } from '../snapshot/availability.ts';
+import { type DecisionContext, decisionContext, nextAttempt, wantsAttempt } from '../snapshot/decision-context.ts';
+import { underwayCount } from '../snapshot/drain.ts';
 import { MAX_NODES_PER_ANSWER, type NodeToRun } from '../snapshot/rollout-decision.ts';
-import { nextAttempt } from '../snapshot/rollout-rows.ts';
+import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { activationOnHost } from './activation-on-host.ts';
-import { agentOffline, waitingOutAnOutage } from './agent-offline.ts';
-import { catchingUp } from './catching-up.ts';
-import { chainHalted } from './chain-halted.ts';
-import { chainYielded } from './chain-yielded.ts';
+import { maxInFlight, outOfRotation, quorumGuard } from './availability-gates.ts';
+import { catchingUp, chainHalted, chainYielded, upgradedNodes } from './chain-gates.ts';
 import { disruptionBudget } from './disruption-budget.ts';
-import { forkAhead } from './fork-ahead.ts';
-import { freeze } from './freeze.ts';
-import { maintenanceWindow } from './maintenance-window.ts';
-import { maxInFlight } from './max-in-flight.ts';
-import { nodeBusy } from './node-busy.ts';
-import { nodeHeld } from './node-held.ts';
-import { nodeQuarantined } from './node-quarantined.ts';
-import { onDuty } from './on-duty.ts';
-import { outOfRotation } from './out-of-rotation.ts';
-import { quorumGuard } from './quorum-guard.ts';
-import { scheduledHeight } from './scheduled-height.ts';
-import { scheduledStart } from './scheduled-start.ts';
-import { stagingAhead } from './staging-ahead.ts';
-import type { GateContext, Hold, StartCandidate, StartGate } from './start-gate.ts';
+import { forkAhead, scheduledHeight, stagingAhead } from './fork-gates.ts';
+import { agentOffline, nodeBusy, nodeHeld, nodeQuarantined, onDuty, waitingOutAnOutage } from './node-gates.ts';
+import { type GateContext, type Hold, purposeOf, type StartCandidate, type StartGate } from './start-gate.ts';
+import { freeze, maintenanceWindow, scheduledStart } from './time-gates.ts';
 import { trust } from './trust.ts';
-import { upgradedNodes } from './upgraded-nodes.ts';
 
 /** The gate names, in the order in which their reasons are reported. */
 export const START_GATE_NAMES = [
@@ -206,4 +195,32 @@ export function selectStarts(
     chosenIds.push(nodeId);
   }
   return { chosen: stopped ? [] : chosen, waiting: held.reasons(), stop: stopped, until: held.until };
+}
+
+/** An overridable rule that blocks nodes of a rollout. */
+export interface HeldRule {
+  readonly rule: OverridableRule;
+  /** The reason of the first node that it blocks. */
+  readonly reason: Reason;
+  readonly nodeIds: readonly string[];
+}
+
+/**
+ * Every rule that now blocks a node that has yet to start, in any batch, in gate order. A finished rollout starts
+ * nothing, so no rule blocks it, even if it was canceled before some nodes started.
+ */
+export function heldRules(snapshot: RolloutSnapshot, now: number): HeldRule[] {
+  if (isEndedRollout(snapshot.rollout.status)) return [];
+  const context = decisionContext(snapshot, now);
+  const found = new Map<string, { rule: OverridableRule; reason: Reason; nodeIds: string[] }>();
+  for (const row of snapshot.nodes.filter(wantsAttempt)) {
+    const asked = { ...context, underway: underwayCount(context), chosen: [] };
+    for (const { rule, reason } of askGates({ row, purpose: purposeOf(row) }, asked).holds) {
+      if (rule === undefined) continue;
+      const known = found.get(rule.name) ?? { rule, reason, nodeIds: [] };
+      known.nodeIds.push(row.nodeId);
+      found.set(rule.name, known);
+    }
+  }
+  return [...found.values()];
 }

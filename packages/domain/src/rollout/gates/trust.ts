@@ -9,8 +9,7 @@ import {
 } from '../../release/trust-rules.ts';
 import { isoTime } from '../../time/iso-time.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
-import { oncePerDecision } from './once-per-decision.ts';
-import { type Hold, OPEN, type StartGate, wait } from './start-gate.ts';
+import { type Hold, OPEN, oncePerDecision, type StartGate, wait } from './start-gate.ts';
 
 const HOUR_MS = 3_600_000;
 

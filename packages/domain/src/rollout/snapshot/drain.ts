@@ -1,8 +1,7 @@
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { RolloutStatus } from '../../state/rollout-status.ts';
-import type { DecisionContext } from './decision-context.ts';
+import { type DecisionContext, earliestOfferExpiry } from './decision-context.ts';
 import type { RolloutDecision } from './rollout-decision.ts';
-import { earliestOfferExpiry } from './rollout-rows.ts';
 import type { RolloutNodeFacts } from './rollout-snapshot.ts';
 
 /** Nodes that must finish, or whose offer must expire, before the rollout is idle. */

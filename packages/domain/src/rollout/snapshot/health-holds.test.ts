@@ -4,8 +4,7 @@ import { driftOf } from '../../health/version-drift.ts';
 import { reason } from '../../reasons/reasons.ts';
 import { aControl, aRow, aSnapshot, ended, inFlight } from '../../testing/snapshot-builder.ts';
 import { controlFacts, controlVerdict } from '../decide/control-verdict.ts';
-import { decideNext } from '../decide/decide-next.ts';
-import { answerToStall } from '../decide/stalled-answer.ts';
+import { answerToStall, decideNext } from '../decide/decide-next.ts';
 
 const NOW = 10_000_000;
 const validating = inFlight('a', { status: 'validating' });

@@ -1,7 +1,7 @@
 import type { FailureClass, FailureClassLimits } from '../../attempt/failure-class.ts';
 import type { ForkPosition } from '../../fork/fork-position.ts';
 import type { ActivationMode, StageState } from '../../fork/staging.ts';
-import type { ChainFacts } from '../../health/chain-facts.ts';
+import type { ChainFacts } from '../../health/chain-height.ts';
 import type { NodeDuty } from '../../node/node-duty.ts';
 import type { NodeHold } from '../../node/node-hold.ts';
 import type { BudgetFacts } from '../../policy/disruption-budget-facts.ts';
@@ -17,8 +17,26 @@ import type { RolloutDirection, RolloutStatus } from '../../state/rollout-status
 import type { MigrationType, RolloutStrategyName } from '../../state/rollout-strategy-name.ts';
 import type { UpgradePhase } from '../../state/upgrade-phase.ts';
 import type { WeeklyWindow } from '../../time/weekly-window.ts';
-import type { CatchingUp, StalledCheck } from './health-hold-facts.ts';
-import type { LateNodePolicy } from './late-node-policy.ts';
+
+/** What happens to nodes that join or reconnect while a rollout runs. */
+export const LATE_NODE_POLICIES = ['ignore', 'include'] as const;
+
+export type LateNodePolicy = (typeof LATE_NODE_POLICIES)[number];
+
+/** A node whose health check can neither pass nor fail it, and waits for a person. */
+export interface StalledCheck {
+  readonly nodeId: string;
+  /** What the check is waiting for, as a message. */
+  readonly why: string;
+}
+
+/** A node that was synced before its upgrade, passed its health check and is still syncing. */
+export interface CatchingUp {
+  readonly nodeId: string;
+  readonly batchIndex: number;
+  /** Epoch milliseconds at which the rollout stops waiting and pauses. */
+  readonly deadline: number;
+}
 
 /** Everything `decideNext` may know. Times are epoch milliseconds, durations milliseconds. */
 export interface RolloutSnapshot {

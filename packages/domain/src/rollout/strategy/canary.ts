@@ -4,8 +4,7 @@ import type { NodeState } from '../../state/node-state.ts';
 import { isEndedNode } from '../../state/node-upgrade-status.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
 import { isoTime } from '../../time/iso-time.ts';
-import type { DecisionContext } from '../snapshot/decision-context.ts';
-import { isFailure, wantsAttempt } from '../snapshot/rollout-rows.ts';
+import { type DecisionContext, isFailure, wantsAttempt } from '../snapshot/decision-context.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { type BatchVerdict, GO, type RolloutStrategy } from './rollout-strategy.ts';
 

@@ -1,5 +1,5 @@
 import type { FailurePolicy } from '../../state/rollout-group-status.ts';
-import { type Violation, violation } from './violation.ts';
+import { type Violation, violation } from './rollout-rule-input.ts';
 
 /** A rollout group that someone wants to create. */
 export interface GroupRuleInput {

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
 import { ProxyRefusedError, startRequest } from '@hoodcloud/contracts/network/proxied-request';
 import { ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
-import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/permanent-error';
+import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/failure-class';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { assetHeaders, rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeText } from '@hoodcloud/contracts/common/decode-text';
-import { whyNotListed } from '@hoodcloud/domain/release/import/listed-download';
+import { whyNotListed } from '@hoodcloud/domain/release/import/checksum-list';
 import { splitClearSigned } from '@hoodcloud/domain/release/openpgp/clear-signed';
 import {
   invalidSignature,

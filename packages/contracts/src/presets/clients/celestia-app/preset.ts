@@ -1,6 +1,8 @@
 import { DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
+import { sdkChain } from '../cosmos-recognition.ts';
 import { cosmosSdk } from '../cosmos-sdk/preset.ts';
 import type { Preset } from '../preset.ts';
+import type { Recognition } from '../recognition.ts';
 
 const celestiaApp: Preset = {
   ...cosmosSdk,
@@ -24,3 +26,11 @@ const celestiaApp: Preset = {
 };
 
 export const presets = { 'celestia-app': celestiaApp } as const;
+
+export const recognitions: readonly Recognition[] = [
+  {
+    ...sdkChain('celestia-app', ['celestia-appd'], ['celestiaorg/celestia-app']),
+    // Until the chain switches, an embedded older binary answers `abci_info`.
+    version: { args: ['version'] },
+  },
+];

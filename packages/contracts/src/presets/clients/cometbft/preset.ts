@@ -1,4 +1,6 @@
+import { COMETBFT } from '../cosmos-recognition.ts';
 import { NODE_TYPES, type Preset } from '../preset.ts';
+import type { Recognition } from '../recognition.ts';
 
 export const DOUBLE_SIGN_CHECK =
   'A validator with double_sign_check_height above 0 exits until that many blocks have passed. ' +
@@ -75,3 +77,21 @@ export const cometbft: Preset = {
 };
 
 export const presets = { cometbft } as const;
+
+export const recognitions: readonly Recognition[] = [
+  {
+    ...COMETBFT,
+    preset: 'cometbft',
+    programs: ['cometbft'],
+    images: ['cometbft/cometbft'],
+    commands: ['start', 'node', 'run'],
+    env_prefix: 'CMT_',
+    data_dir: { options: ['home'], env: ['CMTHOME'], defaults: ['~/.cometbft'] },
+    required_files: ['config/config.toml'],
+    version: {
+      go_module: 'github.com/cometbft/cometbft',
+      query: { endpoint: 'rpc', request: '/status', value: 'result.node_info.version' },
+      args: ['version'],
+    },
+  },
+];

@@ -1,5 +1,7 @@
 import { cometbft, DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
+import { sdkChain } from '../cosmos-recognition.ts';
 import type { Preset } from '../preset.ts';
+import type { Recognition } from '../recognition.ts';
 
 const { binary: _, ...anyBinary } = cometbft;
 
@@ -18,3 +20,5 @@ export const cosmosSdk: Preset = {
 };
 
 export const presets = { 'cosmos-sdk': cosmosSdk } as const;
+
+export const recognitions: readonly Recognition[] = [sdkChain('cosmos-sdk', [], [])];

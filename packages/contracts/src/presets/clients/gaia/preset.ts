@@ -1,5 +1,7 @@
+import { sdkChain } from '../cosmos-recognition.ts';
 import { cosmosSdk } from '../cosmos-sdk/preset.ts';
 import type { Preset } from '../preset.ts';
+import type { Recognition } from '../recognition.ts';
 
 const gaia: Preset = {
   ...cosmosSdk,
@@ -15,3 +17,5 @@ const gaia: Preset = {
 };
 
 export const presets = { gaia } as const;
+
+export const recognitions: readonly Recognition[] = [sdkChain('gaia', ['gaiad'], ['cosmos/gaia'])];

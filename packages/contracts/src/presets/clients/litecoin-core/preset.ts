@@ -1,5 +1,7 @@
 import { bitcoinCore } from '../bitcoin-core/preset.ts';
+import { coreRecognition } from '../bitcoin-recognition.ts';
 import type { Preset } from '../preset.ts';
+import type { Recognition } from '../recognition.ts';
 
 const litecoinCore: Preset = {
   ...bitcoinCore,
@@ -22,3 +24,11 @@ const litecoinCore: Preset = {
 };
 
 export const presets = { 'litecoin-core': litecoinCore } as const;
+
+export const recognitions: readonly Recognition[] = [
+  coreRecognition('litecoin-core', 'litecoin', {
+    main: { id: 'litecoin-mainnet', port: '9332', subdirectory: '' },
+    test: { id: 'litecoin-testnet', port: '19332', subdirectory: '/testnet4' },
+    regtest: { id: 'litecoin-regtest', port: '19443', subdirectory: '/regtest' },
+  }),
+];

@@ -1,5 +1,7 @@
-import { beaconNode, keymanager, validatorOf } from '../ethereum-consensus-preset.ts';
+import { beaconNode, keymanager, validatorOf, version } from '../ethereum-consensus.ts';
+import { beaconChain, validatorChain } from '../ethereum-networks.ts';
 import type { Preset } from '../preset.ts';
+import type { Recognition } from '../recognition.ts';
 
 const LODESTAR_KEYS = keymanager('--keymanager');
 
@@ -24,3 +26,52 @@ const lodestar: Preset = {
 const lodestarValidator: Preset = { ...validatorOf(lodestar, LODESTAR_KEYS), tested_with: lodestar.tested_with };
 
 export const presets = { lodestar, 'lodestar-validator': lodestarValidator } as const;
+
+const LODESTAR = {
+  preset: 'lodestar',
+  programs: ['lodestar'],
+  start_script: {},
+  images: ['chainsafe/lodestar'],
+  env_prefix: 'LODESTAR_',
+  options_file: { file: 'config' },
+  files: { config: { path: { options: ['rcConfig'] } } },
+  data_dir: { options: ['dataDir', 'data-dir'], defaults: ['~/.local/share/lodestar/{network}'] },
+  version,
+} as const;
+
+export const recognitions: readonly Recognition[] = [
+  {
+    ...LODESTAR,
+    role: 'consensus',
+    commands: ['beacon'],
+    chain: beaconChain({ options: ['network', 'paramsFile'], defaults: ['mainnet'] }),
+    endpoints: {
+      beacon: {
+        enabled: { switches: { rest: 'true' }, defaults: ['true'] },
+        port: { options: ['rest.port'], defaults: ['9596'] },
+        host: { options: ['rest.address'] },
+      },
+    },
+    upstream: { options: ['execution.urls'], defaults: ['localhost:8551'] },
+  },
+  {
+    ...LODESTAR,
+    preset: 'lodestar-validator',
+    role: 'validator',
+    commands: ['validator'],
+    other_commands: ['bls-to-execution-change', 'import', 'list', 'slashing-protection', 'voluntary-exit'],
+    chain: validatorChain({ options: ['network', 'paramsFile'], defaults: ['mainnet'] }),
+    endpoints: {
+      keymanager: {
+        enabled: { switches: { keymanager: 'true' } },
+        port: { options: ['keymanager.port'], defaults: ['5062'] },
+        host: { options: ['keymanager.address'] },
+        auth: {
+          type: 'token_file',
+          file: { options: ['keymanager.tokenFile'], defaults: ['{data_dir}/validator-db/api-token.txt'] },
+        },
+      },
+    },
+    upstream: { options: ['beaconNodes', 'beacon-nodes', 'server'], defaults: ['localhost:9596'] },
+  },
+];

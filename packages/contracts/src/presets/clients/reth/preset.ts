@@ -1,5 +1,7 @@
-import { executionClient } from '../ethereum-execution-preset.ts';
+import { executionClient, HTTP, query } from '../ethereum-execution.ts';
+import { executionChain, FORK_CHAINS } from '../ethereum-networks.ts';
 import type { Preset } from '../preset.ts';
+import type { Recognition } from '../recognition.ts';
 
 const reth: Preset = {
   ...executionClient('Start reth with --http. It listens on port 8545.'),
@@ -25,3 +27,19 @@ const reth: Preset = {
 };
 
 export const presets = { reth } as const;
+
+export const recognitions: readonly Recognition[] = [
+  {
+    preset: 'reth',
+    role: 'execution',
+    programs: ['reth'],
+    images: ['paradigmxyz/reth'],
+    commands: ['node'],
+    fork_options: ['rollup.'],
+    fork_chains: FORK_CHAINS,
+    data_dir: { options: ['datadir'], defaults: ['~/.local/share/reth/{network}'] },
+    chain: executionChain({ options: ['chain'], switches: { dev: 'dev' }, defaults: ['mainnet'] }),
+    endpoints: { rpc: { ...HTTP, enabled: { switches: { http: 'true' } } } },
+    version: { query, args: ['--version'] },
+  },
+];

@@ -1,9 +1,9 @@
 import { type QuorumFacts, shareText, staysBelow } from '../../policy/quorum-facts.ts';
+import type { OverridableRule } from '../../policy/rule-override.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { isDown, isMember, isUnavailable } from '../snapshot/availability.ts';
 import type { FleetNodeFacts } from '../snapshot/rollout-snapshot.ts';
-import { type GateContext, OPEN, type StartGate, wait } from './start-gate.ts';
-import { startingTally } from './starting-tally.ts';
+import { type GateContext, OPEN, type StartGate, startingTally, wait } from './start-gate.ts';
 
 /** Nodes of other rollouts recover without waking this one, so it polls. */
 const ASK_AGAIN_MS = 10_000;
@@ -72,3 +72,24 @@ function named(names: readonly string[]): string {
   const more = names.length - MOST_NAMES;
   return names.slice(0, MOST_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
+
+const RULE: OverridableRule = { name: 'out-of-rotation', persons: 1 };
+
+/**
+ * A node that has traffic is not drained while another of its type has yet to return from its own drain. That holds in
+ * a rollback too. A node without traffic passes, so that one which never returns can be repaired.
+ */
+export const outOfRotation: StartGate = ({ row }, { snapshot, now }) => {
+  const missing = snapshot.awaitedInRotation?.get(row.nodeId);
+  if (missing === undefined) return OPEN;
+  // Heartbeats do not wake the rollout, so it polls, less often as the wait gets long.
+  const until = now + Math.min(60_000, Math.max(2_000, Math.round((now - missing.since) / 20)));
+  return wait({ reason: reason('out_of_rotation', { node: missing.nodeId, why: missing.why }), until, rule: RULE });
+};
+
+/** Caps the nodes in flight, offered ones included, whatever the batch; a rollback obeys it too. */
+export const maxInFlight: StartGate = (_candidate, { snapshot, underway }) => {
+  const limit = snapshot.rollout.maxInFlight;
+  if (limit === null || underway < limit) return OPEN;
+  return wait({ reason: reason('max_in_flight_reached', { count: underway, limit }) });
+};

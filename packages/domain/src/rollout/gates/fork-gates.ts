@@ -1,10 +1,13 @@
 import { hasStoodFor, isSameHeight } from '../../fork/fork-position.ts';
-import { expectedAt } from '../../health/block-rate.ts';
+import { knownForkText } from '../../fork/known-fork.ts';
+import { awaitsStage } from '../../fork/staging.ts';
+import { type ChainFacts, expectedAt } from '../../health/chain-height.ts';
+import { isOverridden } from '../../policy/rule-override.ts';
 import { reason } from '../../reasons/reasons.ts';
 import { isoTime } from '../../time/iso-time.ts';
-import { isHaltedForFork, isLeftAtFork } from '../snapshot/halted-node.ts';
-import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
-import { type GateContext, type GateVerdict, OPEN, type StartGate, wait } from './start-gate.ts';
+import { isHaltedForFork, isLeftAtFork } from '../snapshot/availability.ts';
+import type { RolloutFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import { type GateContext, type GateVerdict, OPEN, oncePerDecision, type StartGate, wait } from './start-gate.ts';
 
 /** How long the rollout may sleep before it checks the height again, in milliseconds. */
 const SHORTEST_SLEEP_MS = 1_000;
@@ -74,4 +77,62 @@ function pointsToFork({ rollout, chain }: RolloutSnapshot, height: number): bool
 function sleepBefore(expected: number | null, now: number): number {
   if (expected === null) return SLEEP_WITHOUT_RATE_MS;
   return Math.min(LONGEST_SLEEP_MS, Math.max(SHORTEST_SLEEP_MS, Math.round((expected - now) / 2)));
+}
+
+/** The calendar does not wake a rollout. */
+const ASK_AGAIN_MS = 5_000;
+
+/**
+ * A fork's release crashes or hangs on the blocks before the fork, so no node gets it early, whatever the rollout was
+ * created with. Nothing overrides this; an upgrade that is no fork can be dismissed from the calendar.
+ */
+export const forkAhead: StartGate = (candidate, context) => {
+  const { snapshot, now } = context;
+  const fork = snapshot.fleet.get(candidate.row.nodeId)?.awaitedFork;
+  if (fork === undefined || candidate.purpose === 'rollback') return OPEN;
+  const isHeldByItsHeight =
+    fork.scheduled &&
+    scheduledHeight(candidate, context).kind === 'wait' &&
+    !isOverridden(HEIGHT_RULE, snapshot.overrides, now);
+  if (isHeldByItsHeight) return OPEN;
+  return wait({ reason: reason('release_before_fork', { fork: knownForkText(fork) }), until: now + ASK_AGAIN_MS });
+};
+
+/** The poll interval for staging responses that did not wake the rollout, in milliseconds. */
+const RECHECK_MS = 15_000;
+
+/**
+ * With staging, no node starts until every reachable node has reported whether it is ready. A node that is not ready
+ * blocks no others, and tries again when it starts. At the scheduled height or time the gate opens regardless, since
+ * upgrading late is better than not upgrading. In a group it also waits for the later components, so that a host does
+ * not run a mixed pair for as long as a download takes.
+ */
+export const stagingAhead: StartGate = ({ row, purpose }, { snapshot, now }) => {
+  const { rollout, chain } = snapshot;
+  if (!rollout.stage || purpose !== 'first') return OPEN;
+  if (isDue(rollout, chain, now) || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
+  return untilAllHaveSaid(snapshot, now);
+};
+
+const untilAllHaveSaid = oncePerDecision(({ nodes, fleet, laterStaging = [] }: RolloutSnapshot, now) => {
+  const own = nodes
+    .filter(({ status }) => status === 'pending')
+    .map(({ nodeId, stageState = null }) => ({ stageState, online: fleet.get(nodeId)?.online === true }));
+  const rows = [own, laterStaging].find((staged) => staged.some((row) => awaitsStage(row) && row.online));
+  if (rows === undefined) return OPEN;
+  const notReady = rows.filter(({ stageState }) => stageState === 'not_ready').length;
+  const ready = rows.filter((row) => !awaitsStage(row)).length - notReady;
+  const params = { ready, count: rows.length, not_ready: notReady };
+  return wait({
+    reason: reason('staging_nodes', params),
+    until: now + RECHECK_MS,
+    rule: { name: 'staging', persons: 1 },
+  });
+});
+
+/** Whether the rollout's scheduled height or time has been reached. */
+function isDue({ startAtHeight, startAt }: RolloutFacts, { bestHeight }: ChainFacts, now: number): boolean {
+  const height = startAtHeight ?? null;
+  if (height !== null) return bestHeight !== null && bestHeight >= height;
+  return typeof startAt === 'number' && now >= startAt;
 }

@@ -27,3 +27,7 @@ export function executionClient(how_to_enable: string): Omit<Preset, 'title' | '
     budgets: { acquire_seconds: 900, stop_seconds: 900, start_seconds: 60 },
   };
 }
+
+export const query = { endpoint: 'rpc', request: 'web3_clientVersion', value: 'result' } as const;
+
+export const HTTP = { port: { options: ['http.port'], defaults: ['8545'] }, host: { options: ['http.addr'] } } as const;

@@ -71,3 +71,8 @@ export function validatorOf({ title, binary, releases, hazards }: Preset, keys: 
     hazards,
   };
 }
+
+export const version = {
+  query: { endpoint: 'beacon', request: '/eth/v1/node/version', value: 'data.version' },
+  args: ['--version'],
+} as const;

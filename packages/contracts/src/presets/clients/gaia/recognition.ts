@@ -1,4 +1,0 @@
-import { sdkChain } from '../cosmos-recognition.ts';
-import type { Recognition } from '../recognition.ts';
-
-export const recognitions: readonly Recognition[] = [sdkChain('gaia', ['gaiad'], ['cosmos/gaia'])];
