@@ -112,7 +112,7 @@ export async function filesOf(host: Host): Promise<Map<string, string>> {
   const blocks = `-path '${ON_HOST.data}/*' ! -path '*/.upgrade-backup*'`;
   const what = `\\( ${prune} \\) -prune -o ! \\( ${blocks} \\)`;
   const listed = await host.sh(`
-    find / /usr/local /run/systemd/system /run/systemd/transient -xdev ${what} -printf '%p\\t%y %m %U:%G %l\\n' 2>/dev/null || true
+    find / /usr/local /run/systemd/system /run/systemd/transient/* -xdev ${what} -printf '%p\\t%y %m %U:%G %l\\n' 2>/dev/null || true
     find / /usr/local -xdev ${what} -type f -exec sha256sum {} + | sed -E 's/^(\\S+) +(.*)/\\2#content\\t\\1/'`);
   const files = new Map(
     listed
