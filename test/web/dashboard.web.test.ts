@@ -143,7 +143,8 @@ it('events appear without a reload', async () => {
     data: { from: 'VERIFYING', to: 'ROLLBACKING', phase: 'ROLLBACKING' },
   });
   await publishEvents(db);
-  await expect.poll(() => page.getByText('ROLLBACKING').count()).toBe(2); // its row and the timeline
+  await expect.poll(() => page.getByText('ROLLBACKING').count()).toBe(1);
+  await page.getByRole('list', { name: 'Events, newest first' }).getByText('rolling back').first().waitFor();
   await close();
 });
 

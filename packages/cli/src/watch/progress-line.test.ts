@@ -14,3 +14,10 @@ it('shows progress, active nodes and waiting reasons in one line', () => {
     'running: 1 of 4 succeeded, 0 failed · validator-2 preparing · chain height 7 · Being upgraded: 1 node (batch 1).',
   );
 });
+
+it('counts the nodes that a rollback has restored', () => {
+  const counts = { total_nodes: 4, succeeded_nodes: 2, pending_nodes: 1, failed_nodes: 0, skipped_nodes: 0 };
+  expect(renderProgressLine(rolloutView({ ...counts, direction: 'rollback' }), [])).toContain(
+    '1 of 4 rolled back, 2 still on v2',
+  );
+});

@@ -1,3 +1,4 @@
+import { phaseText } from '@hoodcloud/contracts/http/event-text';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { progressOf } from '@hoodcloud/contracts/http/view-text';
@@ -12,7 +13,7 @@ export function renderProgressLine(rollout: RolloutDetail, nodes: readonly Rollo
     .filter(({ status }) => isInFlight(status))
     .map(({ node_name, upgrade_phase, status, command }) => {
       const note = command?.note ? ` (${command.note})` : '';
-      return `${node_name} ${(upgrade_phase ?? status).toLowerCase().replace('_', ' ')}${note}`;
+      return `${node_name} ${phaseText(upgrade_phase ?? status)}${note}`;
     });
   // What an operator asked for is printed as an event.
   const waiting = isEndedRollout(rollout.status)

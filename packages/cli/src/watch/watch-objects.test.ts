@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { runWith } from '../testing/cli-run.ts';
+import { runAgainst, runWith } from '../testing/cli-run.ts';
 import { ROLLOUT_ID, reasonView, rolloutView } from '../testing/sample-views.ts';
 
 const objects = (out: string) =>
@@ -35,4 +35,32 @@ it('a group watch with --output json has the same format', async () => {
     { type: 'group', group: expect.objectContaining({ status: 'completed' }) },
     { type: 'end', exit_code: 0 },
   ]);
+});
+
+it('an action with --watch does not replay the events from before it', async () => {
+  const event = {
+    subject_type: 'rollout',
+    node_id: null,
+    severity: 'info',
+    data: {},
+    occurred_at: '2026-01-01T00:00:00Z',
+  };
+  const events = [
+    { ...event, seq: 1, kind: 'rollout_started' },
+    { ...event, seq: 2, kind: 'rollout_canceled' },
+  ];
+  const { out } = await runAgainst(
+    async (input) => {
+      const url = String(input);
+      if (url.includes('newest')) return Response.json({ items: events.slice(0, 1) });
+      if (url.includes('/events'))
+        return new Response(events.map((one) => `data: ${JSON.stringify(one)}\n\n`).join(''));
+      return Response.json(
+        url.includes('/nodes') ? { items: [], next_cursor: null } : rolloutView({ status: 'canceled' }),
+      );
+    },
+    ['rollout', 'cancel', ROLLOUT_ID, '--watch'],
+  );
+  expect(out).toContain('rollout canceled');
+  expect(out).not.toContain('rollout started');
 });

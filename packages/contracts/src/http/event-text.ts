@@ -15,10 +15,15 @@ const KIND_TEXTS: Partial<Record<EventView['kind'], string>> = {
 
 const words = (name: unknown): string => String(name).replaceAll('_', ' ').toLowerCase();
 
+/** A phase in a sentence. Columns named "Phase" keep the API's value. */
+export function phaseText(phase: unknown): string {
+  return { MUTATING: 'installing', ROLLBACKING: 'rolling back' }[String(phase)] ?? words(phase);
+}
+
 /** What happened, in a few words. `reasonText` gives the reason. */
 export function happeningText({ kind, data, reason }: EventView): string {
   const { to, phase } = data;
-  if (kind === 'node_upgrade_phase_changed') return words(phase ?? to ?? 'phase changed');
+  if (kind === 'node_upgrade_phase_changed') return phaseText(phase ?? to ?? 'phase changed');
   if (kind.endsWith('_control_ordered')) return `${words(data.kind ?? data.control ?? 'action')} requested`;
   if (kind === 'node_state_changed' && to) {
     if (to === 'maintenance') return 'maintenance started';

@@ -25,6 +25,11 @@ export function progressOf(rollout: RolloutView): string {
   const { succeeded_nodes: succeeded, failed_nodes: failed, skipped_nodes: skipped, total_nodes: total } = rollout;
   if (total === 0) return 'the nodes are chosen when it starts';
   const rest = skipped > 0 ? `, ${skipped} skipped` : '';
+  if (rollout.direction === 'rollback') {
+    const back = total - succeeded - failed - skipped - rollout.pending_nodes;
+    const left = succeeded > 0 ? `, ${succeeded} still on ${rollout.target_version}` : '';
+    return `${back} of ${total} rolled back${left}, ${failed} failed${rest}`;
+  }
   return `${succeeded} of ${total} succeeded, ${failed} failed${rest}`;
 }
 

@@ -14,7 +14,7 @@ import { RolloutControls } from '../rollout/rollout-controls.tsx';
 /** The headline for each kind of required action. */
 const NEEDS: Readonly<Record<ApprovalView['needs'], string>> = {
   approve: 'Approve the canaries',
-  decide: 'Resume, cancel or roll back',
+  decide: 'See why it paused, then roll back, cancel or resume',
   start: 'Start or cancel',
 };
 
