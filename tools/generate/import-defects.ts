@@ -1,13 +1,11 @@
 /** Writes docs/reference/import-defects.md: the problems that `hoodctl import` can find in a release announcement. */
-import { IMPORT_DEFECTS } from '@hoodcloud/domain/release/import/import-defects';
+import { IMPORT_ERRORS, IMPORT_WARNINGS } from '@hoodcloud/domain/release/import/import-defects';
 import { code, generatedBy, table, writePage } from './markdown.ts';
 
-const defects = (fatal: boolean) =>
+const defects = (listed: Record<string, { sentence: string; advice: string }>) =>
   table(
     ['Code', 'Message', 'What to do'],
-    Object.entries(IMPORT_DEFECTS)
-      .filter(([, { stops }]) => stops === fatal)
-      .map(([name, { sentence, advice }]) => [code(name), sentence, advice]),
+    Object.entries(listed).map(([name, { sentence, advice }]) => [code(name), sentence, advice]),
   );
 
 writePage('reference/import-defects.md', [
@@ -17,8 +15,8 @@ writePage('reference/import-defects.md', [
 problem with its file and field. The codes are stable; \`--output json\` lists them in \`defects[].code\`.`,
   '## Errors',
   'No manifest is written. An error that affects only a platform you are not importing is reported, but does not stop the import.',
-  defects(true),
+  defects(IMPORT_ERRORS),
   '## Warnings',
   'The import continues.',
-  defects(false),
+  defects(IMPORT_WARNINGS),
 ]);

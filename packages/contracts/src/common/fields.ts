@@ -79,3 +79,12 @@ export const timeInputSchema = z.iso
   .datetime({ offset: true, abort: true, error: 'must be a time such as 2026-12-05T22:00:00+01:00' })
   .overwrite((text) => (text.endsWith('Z') ? text : new Date(text).toISOString()))
   .refine((text) => /^\d/.test(text), 'must be within the years 0 to 9999 in UTC');
+
+export const optionalReason = auditReasonSchema
+  .optional()
+  .describe('Why you are making this request. Optional; recorded in the audit log.');
+
+/** The name of a chain, component or manifest in a request. */
+export const nameSchema = z.string().min(1).max(100);
+/** A version or a node type in a request. */
+export const shortNameSchema = z.string().min(1).max(50);

@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import { EVENT_KINDS, type EventKind } from '../common/event-kinds.ts';
+import { EVENT_KINDS, EVENT_SUBJECTS, type EventKind } from '../common/event-kinds.ts';
 import { EVENT_DATA } from './event-data.ts';
 import { eventMessageSchema } from './event-message.ts';
-import { EVENT_SUBJECTS } from './event-subjects.ts';
 
 const ABOUT = `Rollout events, published from the control plane's outbox to JetStream at least once, in order per
 rollout. The Nats-Msg-Id header stays the same when an event is published again. Fields may be added to payloads without

@@ -2,13 +2,13 @@ import { NODE_STATES } from '@hoodcloud/domain/state/node-state';
 import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
 import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
 import { ROLLOUT_GROUP_CONTROLS } from '@hoodcloud/domain/state/rollout-group-control';
-import { FAILURE_POLICIES, ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
+import { ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
 import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
-import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { UPGRADE_PHASES } from '@hoodcloud/domain/state/upgrade-phase';
 import { z } from 'zod';
 import type { EventKind } from '../common/event-kinds.ts';
 import { keyScopeSchema, scopeSchema } from '../http/scopes.ts';
+import { failurePolicyField, strategyField } from '../http/view-fields.ts';
 import { INCIDENT_EVENT_DATA } from './incident-event-data.ts';
 import { UPCOMING_EVENT_DATA } from './upcoming-event-data.ts';
 import { UPLOAD_EVENT_DATA } from './upload-event-data.ts';
@@ -76,12 +76,7 @@ export const EVENT_DATA = {
   rollout_created: z.object({
     chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
     target_version: z.string().nullable().describe('The version that nodes are upgraded to; null if unknown.'),
-    strategy: z
-      .enum(ROLLOUT_STRATEGIES)
-      .describe(
-        'How nodes are batched: `rolling` in successive batches, `canary` with ' +
-          'an observed first batch, or `all_at_once` in a single batch.',
-      ),
+    strategy: strategyField,
   }),
   rollout_started: rolloutStatusChange,
   rollout_resumed: rolloutStatusChange,
@@ -104,11 +99,7 @@ export const EVENT_DATA = {
   rollout_control_ordered: z.object({
     ...rollbackTerms,
     control: z.enum(ROLLOUT_CONTROLS).describe('The control that was requested.'),
-    reason: z
-      .string()
-      .nullable()
-      .optional()
-      .describe('The reason that the operator gave; null or absent if there was none.'),
+    reason: why,
   }),
   rollout_plan_saved: z.object({
     chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
@@ -118,12 +109,7 @@ export const EVENT_DATA = {
   rollout_plan_started: z.object({ saved_by: z.string().describe('The actor who saved the plan.'), reason: why }),
   group_created: z.object({
     chain_profile_id: z.string().describe('The ID of the chain, as in its `profile.yaml`.'),
-    failure_policy: z
-      .enum(FAILURE_POLICIES)
-      .describe(
-        'What happens when a component fails. `partial_ok` ends the group and keeps what was ' +
-          'upgraded, `rollback_all` rolls back every component, and `manual` pauses the group.',
-      ),
+    failure_policy: failurePolicyField,
     desired_versions: z
       .record(z.string(), z.string())
       .describe('The target version of each component, keyed by `binary_name`.'),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { auditReasonSchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
+import { optionalReason, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { keyScopeSchema } from './scopes.ts';
 
 export const createApiKeySchema = z
@@ -15,9 +15,7 @@ export const createApiKeySchema = z
         'What the key may do. `admin` includes `operate`, which includes ' +
           '`read`; `override` includes only `read`. `calendar` opens only the iCalendar feed. Default: `read`.',
       ),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({ id: 'CreateApiKey', examples: [{ name: 'on-call', scopes: ['operate'], reason: 'the pager of this week' }] });
 export type CreateApiKeyInput = z.input<typeof createApiKeySchema>;

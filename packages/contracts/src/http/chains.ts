@@ -1,9 +1,10 @@
-import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import { dryRunQuerySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { chainHealthSchema } from '../files/chain-profile.ts';
 import { platformArtifactSchema } from '../files/manifest-artifacts.ts';
 import { forkSchema } from './fork.ts';
+import { rolloutSchema } from './rollout-views.ts';
+import { artifactKindField } from './view-fields.ts';
 
 const chainFileSchema = z.object({
   path: z.string().describe('Path of the file, relative to the config directory.'),
@@ -34,9 +35,7 @@ export const chainSchema = z
       .array(
         z.object({
           name: z.string().describe('The name that manifests and agents use as `binary_name`.'),
-          artifact_kind: z
-            .enum(['file', 'image'])
-            .describe('Whether the component is released as a file or as a container image.'),
+          artifact_kind: artifactKindField,
           known_versions: z
             .array(
               z.object({
@@ -160,17 +159,9 @@ export const manifestSchema = z
         node_type: z.string().describe('The type of node, such as `validator`, or `*` for every type.'),
         binary_name: z.string().describe('The component, by its name in the chain profile.'),
         target_version: z.string().describe('The version that nodes are upgraded to.'),
-        migration_type: z
-          .enum(MIGRATION_TYPES)
-          .describe(
-            'What the upgrade does to node data. `none`: no migration. `compatible`: the old ' +
-              'version can read the migrated data. `breaking`: it may not be able to.',
-          ),
+        migration_type: rolloutSchema.shape.migration_type,
         notes: z.string().nullable().describe("The manifest's notes about the migration; null if it has none."),
-        recovery_plan: z
-          .string()
-          .nullable()
-          .describe('How to recover a node if a rollback is not enough; null if none was given.'),
+        recovery_plan: rolloutSchema.shape.recovery_plan,
         artifacts: z
           .record(z.string(), platformArtifactSchema)
           .describe('The artifact for each platform. A single artifact for all platforms has the key `any`.'),

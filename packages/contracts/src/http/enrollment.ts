@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { auditReasonSchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
+import { optionalReason, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 
 /** `host:port`, limited to characters that need no escaping in a shell's single quotes or in a URL. */
 export const GATEWAY_ADDRESS = /^([A-Za-z0-9][A-Za-z0-9._-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):\d{1,5}$/;
@@ -49,9 +49,7 @@ export const createEnrollmentTokenSchema = z
         'Lets one host take over this node instead of registering new ones, without a further approval. Fails with ' +
           '409 `node_may_run` unless `hoodcloud-agent move-out` has stopped the node on its old host.',
       ),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({ id: 'CreateEnrollmentToken', examples: [{ max_uses: 20, labels: { zone: 'eu-1' } }] });
 export type CreateEnrollmentTokenInput = z.input<typeof createEnrollmentTokenSchema>;

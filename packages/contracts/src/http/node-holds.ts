@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { auditReasonSchema, timestampSchema } from '../common/fields.ts';
+import { auditReasonSchema, nameSchema, shortNameSchema, timestampSchema } from '../common/fields.ts';
 
 const YEAR_SECONDS = 366 * 86_400;
 const expiresInSeconds = z.number().int().min(60).max(YEAR_SECONDS);
@@ -18,16 +18,8 @@ export type HoldNodeRequest = z.infer<typeof holdNodeSchema>;
 /** Body of `POST /nodes/{id}/pin`: a component stays at a version. */
 export const pinNodeSchema = z
   .strictObject({
-    binary_name: z
-      .string()
-      .min(1)
-      .max(100)
-      .optional()
-      .describe('The component to pin. May be omitted if the node has only one.'),
-    version: z
-      .string()
-      .min(1)
-      .max(50)
+    binary_name: nameSchema.optional().describe('The component to pin. May be omitted if the node has only one.'),
+    version: shortNameSchema
       .optional()
       .describe('The version to keep. Default: the version that the component is known to run.'),
     reason: auditReasonSchema.describe('Why the version must stay. Shown with the pin and recorded in the audit log.'),

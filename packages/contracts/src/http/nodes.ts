@@ -5,17 +5,20 @@ import { ROLLOUT_DIRECTIONS } from '@hoodcloud/domain/state/rollout-status';
 import { UPGRADE_PHASES } from '@hoodcloud/domain/state/upgrade-phase';
 import { z } from 'zod';
 import {
-  auditReasonSchema,
   idListSchema,
+  nameSchema,
+  optionalReason,
   pageQuerySchema,
   pageSchema,
   reasonSchema,
+  shortNameSchema,
   timestampSchema,
   uuidSchema,
 } from '../common/fields.ts';
 import { checkpointSchema } from './checkpoints.ts';
 import { nodeHoldSchema } from './node-holds.ts';
 import { missedTurnsSchema, signingSchema } from './signing.ts';
+import { artifactKindField } from './view-fields.ts';
 
 export const createNodeSchema = z
   .strictObject({
@@ -23,12 +26,8 @@ export const createNodeSchema = z
       .string()
       .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, 'letters, digits, ".", "_" and "-", at most 100')
       .describe('A name that identifies the node to operators.'),
-    chain_profile_id: z.string().min(1).max(100).describe('The ID of the chain, as in its `profile.yaml`.'),
-    node_type: z
-      .string()
-      .min(1)
-      .max(50)
-      .describe("The type of node, one of the chain's `node_types`, such as `validator`."),
+    chain_profile_id: nameSchema.describe('The ID of the chain, as in its `profile.yaml`.'),
+    node_type: shortNameSchema.describe("The type of node, one of the chain's `node_types`, such as `validator`."),
     labels: z
       .record(z.string().max(100), z.string().max(500))
       .default({})
@@ -37,9 +36,7 @@ export const createNodeSchema = z
       .record(z.string().max(100), z.string().max(10_000))
       .default({})
       .describe("Values for config templates, which take precedence over the chain's. Default: none."),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({
     id: 'CreateNode',
@@ -65,9 +62,7 @@ export type UpdateNodeRequest = z.infer<typeof updateNodeSchema>;
 export const nodeComponentSchema = z.object({
   binary_name: z.string().describe('The component, by its name in the chain profile.'),
   runtime_type: z.enum(['systemd', 'docker', 'process']).describe('What manages the component on its host.'),
-  artifact_kind: z
-    .enum(['file', 'image'])
-    .describe('Whether the component is released as a file or as a container image.'),
+  artifact_kind: artifactKindField,
   active: z.boolean().describe('Whether the runtime reports the service as running.'),
   main_pid: z.number().int().nullable().describe('The ID of its main process; null if it has none.'),
   restarts: z.number().int().describe('How many restarts the runtime has counted.'),
@@ -339,9 +334,7 @@ export const joinTokenRequestSchema = z
       .max(604_800)
       .default(3600)
       .describe('How long the token is valid, in seconds. Default: 3600.'),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({ id: 'CreateJoinToken', examples: [{ expires_in_seconds: 3600 }] });
 
@@ -359,13 +352,11 @@ export type JoinTokenView = z.infer<typeof joinTokenSchema>;
 
 export const nameVersionSchema = z
   .strictObject({
-    version: z.string().min(1).max(50).describe('The version to record for what the component runs now.'),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    version: shortNameSchema.describe('The version to record for what the component runs now.'),
+    reason: optionalReason,
   })
   .meta({ id: 'NameVersion', examples: [{ version: 'v1.0.0' }] });
 export const nodeComponentParamsSchema = z.object({
   id: uuidSchema.describe('The ID of the node.'),
-  binary: z.string().min(1).max(100).describe('The component, by its name in the chain profile.'),
+  binary: nameSchema.describe('The component, by its name in the chain profile.'),
 });

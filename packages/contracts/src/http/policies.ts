@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import {
-  auditReasonSchema,
+  optionalReason,
   pageQuerySchema,
   pageSchema,
   reasonSchema,
@@ -56,9 +56,7 @@ export function putPolicySchema<Kind extends PolicyKind>(kind: Kind) {
       .describe(
         'The source that manages the policy, such as a repository name. Null, the default, marks a manual change.',
       ),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   });
 }
 export interface PutPolicyInput {

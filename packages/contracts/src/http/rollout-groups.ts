@@ -4,6 +4,7 @@ import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/ro
 import { ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import {
+  nameSchema,
   pageQuerySchema,
   pageSchema,
   reasonSchema,
@@ -12,11 +13,11 @@ import {
   uuidSchema,
 } from '../common/fields.ts';
 import { storedWeeklyWindowSchema } from '../policies/policy-specs.ts';
-import { fieldErrorSchema } from './problem.ts';
 import { batchOrderFields, optionInheritedFields } from './rollout-options.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { controlRequestSchema, createRolloutSchema } from './rollout-requests.ts';
 import { rolloutSchema } from './rollout-views.ts';
+import { failurePolicyField, strategyField } from './view-fields.ts';
 
 const { shape } = createRolloutSchema;
 
@@ -44,10 +45,7 @@ export const HOST_SETTINGS: readonly string[] = [
 
 /** One entry of `component_order`. It defines the upgrade itself unless `upgrade_id` names a manifest. */
 const groupComponentRequestSchema = z.strictObject({
-  binary_name: z
-    .string()
-    .min(1)
-    .max(100)
+  binary_name: nameSchema
     .optional()
     .describe("The component, by its name in the chain profile. Default: the manifest's."),
   component_index: z
@@ -168,9 +166,7 @@ export const rolloutGroupPlanSchema = z
       )
       .describe('The plan of each component, in order.'),
     warnings: z.array(z.string()).describe('Risks of the group as a whole, such as a deadline that it would miss.'),
-    violations: z
-      .array(fieldErrorSchema)
-      .describe('The validation rules that the request breaks. It can be created only if this is empty.'),
+    violations: rolloutPlanSchema.shape.violations,
   })
   .meta({ id: 'RolloutGroupPlan' });
 export type RolloutGroupPlanView = z.infer<typeof rolloutGroupPlanSchema>;
@@ -189,21 +185,10 @@ const groupWaitingSchema = z.object({
 const groupComponentSchema = z.object({
   component_index: z.number().int().describe('The position of the component in its group, starting at 0.'),
   binary_name: z.string().describe('The component, by its name in the chain profile.'),
-  upgrade_id: z
-    .string()
-    .nullable()
-    .describe('The manifest that defines the upgrade; null if the request defined it (manual mode).'),
-  source_version: z
-    .string()
-    .nullable()
-    .describe('The version that nodes are upgraded from; null if each node starts from its own version.'),
+  upgrade_id: rolloutSchema.shape.upgrade_id,
+  source_version: rolloutSchema.shape.source_version,
   target_version: z.string().describe('The version that nodes are upgraded to.'),
-  strategy: z
-    .enum(ROLLOUT_STRATEGIES)
-    .describe(
-      'How nodes are batched: `rolling` in successive batches, `canary` with ' +
-        'an observed first batch, or `all_at_once` in a single batch.',
-    ),
+  strategy: strategyField,
   start_at: timestampSchema.nullable().describe('No node starts before this time; null if there is no such time.'),
   start_at_height: z.number().int().nullable().describe('No node starts before this height; null if there is none.'),
   windows: z.array(storedWeeklyWindowSchema).nullable().describe('Its own maintenance windows; null if it has none.'),
@@ -220,12 +205,7 @@ export const rolloutGroupSchema = z
     status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
     status_changed_at: timestampSchema.describe('When the status last changed.'),
     direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
-    failure_policy: z
-      .enum(FAILURE_POLICIES)
-      .describe(
-        'What happens when a component fails. `partial_ok` ends the group and keeps what was ' +
-          'upgraded, `rollback_all` rolls back every component, and `manual` pauses the group.',
-      ),
+    failure_policy: failurePolicyField,
     component_order: z.array(groupComponentSchema).describe('The components, in the order in which they are upgraded.'),
     desired_versions: z
       .record(z.string(), z.string())
@@ -271,20 +251,11 @@ const componentProgressSchema = groupComponentSchema.extend({
   status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
   direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
   skipped: z.boolean().describe('Whether an operator skipped the component.'),
-  total_nodes: z
-    .number()
-    .int()
-    .describe('The number of nodes in the rollout, including skipped ones. 0 until it starts.'),
-  succeeded_nodes: z.number().int().describe('The number of nodes whose status is `succeeded`.'),
-  failed_nodes: z
-    .number()
-    .int()
-    .describe('The number of nodes that failed, including those rolled back after a failed upgrade.'),
-  pending_nodes: z
-    .number()
-    .int()
-    .describe('The number of nodes that are waiting, in progress or in their health check.'),
-  skipped_nodes: z.number().int().describe('The number of nodes that the rollout skipped.'),
+  total_nodes: rolloutSchema.shape.total_nodes,
+  succeeded_nodes: rolloutSchema.shape.succeeded_nodes,
+  failed_nodes: rolloutSchema.shape.failed_nodes,
+  pending_nodes: rolloutSchema.shape.pending_nodes,
+  skipped_nodes: rolloutSchema.shape.skipped_nodes,
   staging: z
     .object({
       nodes: z.number().int().describe('The number of nodes that have not started their upgrade.'),
@@ -298,24 +269,17 @@ const componentProgressSchema = groupComponentSchema.extend({
 export type ComponentProgress = z.infer<typeof componentProgressSchema>;
 
 /** Group status and per-component progress (spec "Rollout Group Endpoints"). */
-export const rolloutGroupStatusSchema = z
-  .object({
-    id: uuidSchema.describe('The ID of the group.'),
-    status: z
-      .enum(ROLLOUT_GROUP_STATUSES)
-      .describe("The group's lifecycle status. `partial` means that only some components were upgraded."),
-    status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
-    direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
-    failure_policy: z
-      .enum(FAILURE_POLICIES)
-      .describe(
-        'What happens when a component fails. `partial_ok` ends the group and keeps what was ' +
-          'upgraded, `rollback_all` rolls back every component, and `manual` pauses the group.',
-      ),
-    waiting: groupWaitingSchema
-      .nullable()
-      .describe('The latest decision about what the group does next; null if there is none.'),
-    why: z.array(reasonSchema).describe('The reasons for its current state, most important first. Never empty.'),
+export const rolloutGroupStatusSchema = rolloutGroupDetailSchema
+  .pick({
+    id: true,
+    status: true,
+    status_reason: true,
+    direction: true,
+    failure_policy: true,
+    waiting: true,
+    why: true,
+  })
+  .extend({
     components: z.array(componentProgressSchema).describe('The progress of each component, in order.'),
   })
   .meta({ id: 'RolloutGroupStatus' });

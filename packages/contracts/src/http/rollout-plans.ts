@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { auditReasonSchema, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
+import { optionalReason, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { fieldErrorSchema } from './problem.ts';
 import { rolloutPlanSchema } from './rollout-plan.ts';
 import { createRolloutSchema } from './rollout-requests.ts';
-import { nodeTypeViewFields } from './view-fields.ts';
+import { nodeTypeViewFields, strategyField } from './view-fields.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
@@ -19,9 +19,7 @@ export const saveRolloutPlanSchema = z
       .max(30 * DAY_MS)
       .default(DAY_MS)
       .describe('How long the plan can be started, in milliseconds. Default: 86400000 (one day).'),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({
     id: 'SaveRolloutPlan',
@@ -52,12 +50,7 @@ export const savedPlanSchema = z
       .string()
       .nullable()
       .describe('The version that nodes would be upgraded to; null if the plan does not specify one.'),
-    strategy: z
-      .string()
-      .describe(
-        'How nodes are batched: `rolling` in successive batches, `canary` with ' +
-          'an observed first batch, or `all_at_once` in a single batch.',
-      ),
+    strategy: z.string().describe(`${strategyField.description}`),
     nodes: z.number().int().describe('The number of nodes that would be upgraded.'),
     saved_by: z.string().describe('The actor who saved the plan.'),
     reason: z.string().nullable().describe('The reason given when it was saved; null if there was none.'),

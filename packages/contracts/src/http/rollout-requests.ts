@@ -12,7 +12,7 @@ import {
 } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { DURATION_PATTERN, parseDuration } from '@hoodcloud/domain/time/duration-text';
 import { z } from 'zod';
-import { auditReasonSchema, timeInputSchema, uuidSchema } from '../common/fields.ts';
+import { nameSchema, optionalReason, shortNameSchema, timeInputSchema, uuidSchema } from '../common/fields.ts';
 import { upgradesFromSchema } from '../files/upgrade-manifest.ts';
 import { policyNameSchema, weeklyWindowSchema } from '../policies/policy-specs.ts';
 import { batchOrderFields, failureClassesSchema, optionRequestFields } from './rollout-options.ts';
@@ -31,11 +31,8 @@ export const createRolloutSchema = z
       .describe(
         'An optional name that no other rollout has ever had, so that a declared rollout is created only once.',
       ),
-    chain_profile_id: z.string().min(1).max(100).describe('The ID of the chain, as in its `profile.yaml`.'),
-    node_type: z
-      .string()
-      .min(1)
-      .max(50)
+    chain_profile_id: nameSchema.describe('The ID of the chain, as in its `profile.yaml`.'),
+    node_type: shortNameSchema
       .optional()
       .describe(
         "One of the chain's `node_types`, such as `validator`, or `*` for every type. " +
@@ -47,22 +44,11 @@ export const createRolloutSchema = z
       .max(50)
       .optional()
       .describe('Several node types, in the order in which they are upgraded. Replaces `node_type`.'),
-    upgrade_id: z
-      .string()
-      .min(1)
-      .max(100)
+    upgrade_id: nameSchema
       .optional()
       .describe('The manifest that defines the upgrade. If omitted, the request must define it (manual mode).'),
-    binary_name: z
-      .string()
-      .min(1)
-      .max(100)
-      .optional()
-      .describe('The component to upgrade. Required without `upgrade_id`.'),
-    source_version: z
-      .string()
-      .min(1)
-      .max(50)
+    binary_name: nameSchema.optional().describe('The component to upgrade. Required without `upgrade_id`.'),
+    source_version: shortNameSchema
       .optional()
       .describe(
         'The version to upgrade from. With `upgrade_id` it is optional, and nodes on any other version are skipped. ' +
@@ -73,12 +59,7 @@ export const createRolloutSchema = z
       .describe(
         "Skip nodes that run none of these versions, such as `v1.4.2`, `1.4.x` or `>=1.4.0`. A manifest's own list also applies.",
       ),
-    target_version: z
-      .string()
-      .min(1)
-      .max(50)
-      .optional()
-      .describe('The version to upgrade to. Required without `upgrade_id`.'),
+    target_version: shortNameSchema.optional().describe('The version to upgrade to. Required without `upgrade_id`.'),
     target_binary_url: z
       .string()
       .max(2000)
@@ -250,9 +231,6 @@ export type CreateRolloutInput = z.input<typeof createRolloutSchema>;
 /** Body of every control: the credentials identify the actor, so it carries only the reason. */
 export const controlRequestSchema = z
   .strictObject({
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({ id: 'Control', examples: [{ reason: 'the exchange asked us to wait' }] });
-export type ControlRequest = z.infer<typeof controlRequestSchema>;

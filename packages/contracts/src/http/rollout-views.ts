@@ -1,15 +1,14 @@
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
 import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
 import { ROLLOUT_DIRECTIONS, ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
-import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '@hoodcloud/domain/state/rollout-strategy-name';
+import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
-import { platformArtifactsSchema } from '../files/upgrade-manifest.ts';
 import { storedWeeklyWindowSchema } from '../policies/policy-specs.ts';
 import { forkProgressSchema } from './fork.ts';
 import { batchOrderSchema, failureClassesSchema, optionViewFields } from './rollout-options.ts';
-import { downgradeSchema } from './rollout-plan.ts';
-import { nodeTypeViewFields } from './view-fields.ts';
+import { downgradeSchema, rolloutPlanSchema } from './rollout-plan.ts';
+import { artifactKindField, nodeTypeViewFields, strategyField } from './view-fields.ts';
 
 /** The latest decision of `decideNext`. */
 export const waitingSchema = z.object({
@@ -44,23 +43,11 @@ export const rolloutSchema = z
       .nullable()
       .describe('The version that nodes are upgraded from; null if each node starts from its own version.'),
     target_version: z.string().describe('The version that nodes are upgraded to.'),
-    artifact_kind: z
-      .enum(['file', 'image'])
-      .describe('Whether the component is released as a file or as a container image.'),
+    artifact_kind: artifactKindField,
     target_binary_url: z.string().describe('Download URL of the artifact, or the image reference.'),
     target_binary_checksum: z.string().describe('Checksum of the artifact, or the image digest, as `sha256:<hex>`.'),
-    artifacts: platformArtifactsSchema
-      .nullable()
-      .describe(
-        'The artifact for each platform, of which `target_binary_url` and ' +
-          '`target_binary_checksum` show the first. Null if one artifact serves all platforms.',
-      ),
-    strategy: z
-      .enum(ROLLOUT_STRATEGIES)
-      .describe(
-        'How nodes are batched: `rolling` in successive batches, `canary` with ' +
-          'an observed first batch, or `all_at_once` in a single batch.',
-      ),
+    artifacts: rolloutPlanSchema.shape.artifacts,
+    strategy: strategyField,
     ...optionViewFields,
     batch_order: batchOrderSchema
       .nullable()

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { auditReasonSchema, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
+import { optionalReason, pageQuerySchema, pageSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 
 /** Scopes that each include the ones before them. */
 const LADDER = ['read', 'operate', 'admin'] as const;
@@ -47,9 +47,7 @@ export const createScopeGrantSchema = z
     scope: scopeSchema.describe(
       'The scope to grant. `admin` includes `operate`, which includes `read`; `override` includes only `read`.',
     ),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({ id: 'CreateScopeGrant', examples: [{ subject: '9f3c-alice', scope: 'operate' }] });
 export type CreateScopeGrantInput = z.input<typeof createScopeGrantSchema>;

@@ -1,6 +1,6 @@
 import { UPLOAD_NAME } from '@hoodcloud/domain/release/stored-file';
 import { z } from 'zod';
-import { auditReasonSchema, dryRunQuerySchema, timestampSchema } from '../common/fields.ts';
+import { dryRunQuerySchema, nameSchema, optionalReason, timestampSchema } from '../common/fields.ts';
 import { releaseSourceSchema } from '../files/release-source.ts';
 import { chainParamsSchema } from './chains.ts';
 
@@ -29,9 +29,7 @@ export const putManifestSchema = z
       .boolean()
       .default(false)
       .describe('Replace a different manifest that was stored under this ID. Default: `false`.'),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({
     id: 'PutManifest',
@@ -47,7 +45,7 @@ export type PutManifestInput = z.input<typeof putManifestSchema>;
 export type PutManifestRequest = z.infer<typeof putManifestSchema>;
 
 export const componentParamsSchema = chainParamsSchema.extend({
-  binary: z.string().min(1).max(100).describe('The component, by its name in the chain profile.'),
+  binary: nameSchema.describe('The component, by its name in the chain profile.'),
 });
 
 /** What a client needs in order to write a component's manifest. */
@@ -78,9 +76,7 @@ export const putComponentSchema = z
       .regex(/^[a-z0-9-]{1,100}$/)
       .optional()
       .describe('The preset that the client follows. Default: the one that it has, or that its hosts recognized.'),
-    reason: auditReasonSchema
-      .optional()
-      .describe('Why you are making this request. Optional; recorded in the audit log.'),
+    reason: optionalReason,
   })
   .meta({ id: 'PutChainComponent', examples: [{ preset: 'reth' }] });
 export type PutComponentRequest = z.infer<typeof putComponentSchema>;
@@ -111,9 +107,7 @@ export const putUploadParamsSchema = chainParamsSchema.extend({
 
 /** The body is the file, so the reason is a query parameter. */
 export const uploadQuerySchema = dryRunQuerySchema.extend({
-  reason: auditReasonSchema
-    .optional()
-    .describe('Why you are making this request. Optional; recorded in the audit log.'),
+  reason: optionalReason,
 });
 
 export const uploadSchema = z

@@ -6,7 +6,7 @@ import { DRAFT_PROOFS } from '@hoodcloud/domain/upcoming/draft-trust';
 import { CANCEL_CAUSES, UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { ANNOUNCEMENT_STATUSES, UPGRADE_SOURCES } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { z } from 'zod';
-import { pageQuerySchema, reasonSchema, timestampSchema } from '../common/fields.ts';
+import { nameSchema, pageQuerySchema, reasonSchema, timestampSchema } from '../common/fields.ts';
 import { versionSchemeSchema } from '../files/release-source.ts';
 import { nodeTypeViewFields } from './view-fields.ts';
 
@@ -191,7 +191,7 @@ export type UpcomingUpgradeView = z.infer<typeof upcomingUpgradeSchema>;
 
 /** Query of `GET /upcoming-upgrades`. */
 export const upcomingQuerySchema = pageQuerySchema.extend({
-  chain_profile_id: z.string().min(1).max(100).optional().describe('Only upgrades of this chain.'),
+  chain_profile_id: nameSchema.optional().describe('Only upgrades of this chain.'),
   state: z
     .enum(['open', 'all', ...UPCOMING_STATES])
     .default('open')

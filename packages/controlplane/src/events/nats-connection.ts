@@ -1,5 +1,5 @@
+import { STREAM_SUBJECTS } from '@hoodcloud/contracts/common/event-kinds';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
-import { STREAM_SUBJECTS } from '@hoodcloud/contracts/events/event-subjects';
 import {
   JetStreamApiError,
   type JetStreamClient,

@@ -1,5 +1,5 @@
+import { subjectOf } from '@hoodcloud/contracts/common/event-kinds';
 import { eventMessage, messageIdOf } from '@hoodcloud/contracts/events/event-message';
-import { subjectOf } from '@hoodcloud/contracts/events/event-subjects';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { linkToNats, type NatsLink } from './nats-connection.ts';
 import type { NatsSettings } from './nats-settings.ts';

@@ -1,13 +1,7 @@
-import type { ControlVerdict } from '../rollout/decide/control-verdict.ts';
+import { type ControlVerdict, LEGAL, refuse } from '../rollout/decide/control-verdict.ts';
 import { GROUP_CONTROL_LEGAL_IN, type RolloutGroupControlKind } from '../state/rollout-group-control.ts';
 import { type GroupContext, groupContext } from './group-context.ts';
 import type { GroupSnapshot } from './group-snapshot.ts';
-
-const LEGAL: ControlVerdict = { legal: true };
-
-function refuse(code: string, message: string): ControlVerdict {
-  return { legal: false, code, message };
-}
 
 /** The component that a skip without an index refers to: the group's current one; null when none is left. */
 export function skippableComponent(snapshot: GroupSnapshot): number | null {

@@ -1,4 +1,5 @@
 import type { Reason } from '../reasons/reasons.ts';
+import type { SharedDecision } from '../rollout/snapshot/rollout-decision.ts';
 import type { RolloutGroupStatus } from '../state/rollout-group-status.ts';
 
 /** A control that the group sends to one of its rollouts. */
@@ -25,16 +26,8 @@ export type GroupDecision =
       readonly order: ComponentCommand;
       readonly reasons: readonly Reason[];
     }
-  | {
-      readonly kind: 'wait';
-      readonly status: RolloutGroupStatus;
-      readonly until: number | null;
-      readonly reasons: readonly Reason[];
-    }
-  | { readonly kind: 'pause'; readonly status: 'paused'; readonly reason: Reason; readonly reasons: readonly Reason[] }
-  /** Start the group's rollback. Components are rolled back in reverse order. */
-  | { readonly kind: 'roll_back'; readonly reason: Reason }
-  | { readonly kind: 'finish'; readonly status: RolloutGroupStatus; readonly reason: Reason };
+  /** With `roll_back`, components are rolled back in reverse order. */
+  | SharedDecision<RolloutGroupStatus>;
 
 /** The actor of controls that the group issues by itself. */
 export const GROUP_ACTOR = 'system:group';

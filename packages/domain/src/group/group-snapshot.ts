@@ -1,5 +1,5 @@
 import type { Reason } from '../reasons/reasons.ts';
-import type { NodeState } from '../state/node-state.ts';
+import type { NodePresence } from '../state/node-state.ts';
 import type { RolloutGroupControl } from '../state/rollout-group-control.ts';
 import type { FailurePolicy, RolloutGroupStatus } from '../state/rollout-group-status.ts';
 import type { RolloutDirection, RolloutStatus } from '../state/rollout-status.ts';
@@ -71,12 +71,7 @@ export interface ComponentRolloutFacts {
   readonly newerRolloutId: string | null;
 }
 
-export interface GateNodeFacts {
-  readonly nodeId: string;
-  readonly state: NodeState;
-  readonly online: boolean;
-  readonly lastHeartbeatAt: number | null;
-  readonly quarantined: boolean;
+export interface GateNodeFacts extends NodePresence {
   /** The last heartbeat shows the component running what the rollout installed. */
   readonly runsTarget: boolean;
   /** An operator had stopped it before, so nobody expects it to run. */

@@ -2,7 +2,7 @@ import { type Reason, reason } from '../reasons/reasons.ts';
 import { type ArtifactKind, keyFor } from '../release/artifact-kind.ts';
 import { bareSha256 } from '../release/checksum.ts';
 import { type SourceRule, sourceRefusal } from '../release/find/upgrade-path.ts';
-import type { NodeState } from '../state/node-state.ts';
+import type { NodePresence, NodeState } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { missingFeatures } from './agent-capability.ts';
 import { type NodePin, pinnedReason } from './node-hold.ts';
@@ -39,20 +39,14 @@ export interface ComponentFacts {
   readonly configHashes: ConfigHashes;
 }
 
-export interface NodeEligibilityFacts extends Admission {
-  readonly nodeId: string;
+export interface NodeEligibilityFacts extends Admission, NodePresence {
   readonly nodeType: string;
-  readonly state: NodeState;
   /** The rollout or operator that keeps the node in `maintenance`; null when there is none. */
   readonly maintenanceOwner: string | null;
   /** An agent has joined for the node. */
   readonly joined: boolean;
-  readonly online: boolean;
   /** An outage of the control plane explains its silence, so it does not count as offline yet. */
   readonly reconnecting?: boolean;
-  /** Epoch milliseconds by the server's clock. */
-  readonly lastHeartbeatAt: number | null;
-  readonly quarantined: boolean;
   /** `linux/amd64`, as the agent reports it; null when it never did. */
   readonly platform: string | null;
   /** What its agent announced when it last connected; omitted if nothing. */

@@ -32,3 +32,14 @@ export type ApplicationHealth = (typeof APPLICATION_HEALTHS)[number];
 
 export const SYNC_STATUSES = ['synced', 'syncing', 'stalled', 'unknown'] as const;
 export type SyncStatus = (typeof SYNC_STATUSES)[number];
+
+/** What every rule knows about a node and its agent. */
+export interface NodePresence {
+  readonly nodeId: string;
+  readonly state: NodeState;
+  readonly online: boolean;
+  /** Epoch milliseconds by the server's clock; null when none ever came. */
+  readonly lastHeartbeatAt: number | null;
+  /** A cloned identity was seen. */
+  readonly quarantined: boolean;
+}

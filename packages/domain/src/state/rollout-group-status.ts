@@ -1,16 +1,8 @@
+import { ROLLOUT_STATUSES } from './rollout-status.ts';
 import type { TransitionTable } from './transition.ts';
 
 /** The statuses of a rollout group: those of a rollout, and `partial` (spec "Status Enums"). */
-export const ROLLOUT_GROUP_STATUSES = [
-  'pending',
-  'running',
-  'paused',
-  'completed',
-  'failed',
-  'canceled',
-  'rolled_back',
-  'partial',
-] as const;
+export const ROLLOUT_GROUP_STATUSES = [...ROLLOUT_STATUSES, 'partial'] as const;
 export type RolloutGroupStatus = (typeof ROLLOUT_GROUP_STATUSES)[number];
 
 export const ROLLOUT_GROUP_TRANSITIONS: TransitionTable<RolloutGroupStatus> = {

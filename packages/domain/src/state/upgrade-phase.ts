@@ -27,21 +27,8 @@ export const UPGRADE_PHASE_TRANSITIONS: TransitionTable<UpgradePhase> = {
   FAILED_ROLLBACK: [],
 };
 
-/** The eight action primitives in their order (spec "Action Primitives"). */
-export const UPGRADE_ACTION_NAMES = [
-  'backup_state',
-  'acquire_artifact',
-  'verify_artifact',
-  'stop_node',
-  'install_artifact',
-  'write_configs',
-  'reload_daemon',
-  'start_node',
-] as const;
-export type UpgradeActionName = (typeof UPGRADE_ACTION_NAMES)[number];
-
-/** Phase shown while an action runs (spec "Phase Reporting"). */
-export const PHASE_OF_ACTION: Readonly<Record<UpgradeActionName, UpgradePhase>> = {
+/** The eight actions in their order, with the phase shown while each runs (spec "Action Primitives", "Phase Reporting"). */
+export const PHASE_OF_ACTION = {
   backup_state: 'PREPARING',
   acquire_artifact: 'PREPARING',
   verify_artifact: 'PREPARING',
@@ -50,7 +37,9 @@ export const PHASE_OF_ACTION: Readonly<Record<UpgradeActionName, UpgradePhase>> 
   write_configs: 'MUTATING',
   reload_daemon: 'MUTATING',
   start_node: 'STARTING',
-};
+} as const satisfies Record<string, UpgradePhase>;
+export type UpgradeActionName = keyof typeof PHASE_OF_ACTION;
+export const UPGRADE_ACTION_NAMES = Object.keys(PHASE_OF_ACTION) as readonly UpgradeActionName[];
 
 /** The steps that only some attempts have. */
 const PHASE_OF_OPTIONAL_STEP = {

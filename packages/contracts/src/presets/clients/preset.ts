@@ -61,3 +61,6 @@ export type PresetTiming = Partial<
 
 /** Roles are the operator's choice, so every preset allows the usual ones. */
 export const NODE_TYPES: readonly string[] = ['full', 'validator', 'archive', 'rpc', 'sentry'];
+
+/** The usual way to sign with OpenPGP: a detached signature beside each download. */
+export const ASC_SIGNATURE = { format: 'openpgp', file: '{asset}.asc', covers: 'asset' } as const;

@@ -4,7 +4,7 @@ import type { Announcement } from './announcement.ts';
 import { readChecksumList, withChecksums } from './checksum-list.ts';
 import { readCosmosRegistry } from './cosmos-registry.ts';
 import { evaluateAnnouncement, type ImportWishes } from './evaluate-announcement.ts';
-import { defectLine, IMPORT_DEFECTS, type ImportDefect, type ImportDefectCode } from './import-defects.ts';
+import { defectLine, IMPORT_ERRORS, type ImportDefect, type ImportDefectCode } from './import-defects.ts';
 import { findUpgradePlan, planAnnouncement, readPlanInfo } from './upgrade-plan.ts';
 
 const SUM = 'ab'.repeat(32);
@@ -160,7 +160,7 @@ describe('defects of announcements, each named with file and field', () => {
     const found = defects.filter((defect) => defect.code === code);
     expect(found).toHaveLength(1);
     expect(found.map(defectLine).join()).toContain(words);
-    expect(found[0]?.stops).toBe(IMPORT_DEFECTS[code as ImportDefectCode].stops);
+    expect(found[0]?.stops).toBe(code in IMPORT_ERRORS);
   });
 
   it('makes no artifact from a file with an invalid checksum', () => {

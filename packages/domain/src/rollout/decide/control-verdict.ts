@@ -61,9 +61,9 @@ export type ControlVerdict =
   | { readonly legal: true }
   | { readonly legal: false; readonly code: string; readonly message: string };
 
-const LEGAL: ControlVerdict = { legal: true };
+export const LEGAL: ControlVerdict = { legal: true };
 
-function refuse(code: string, message: string): ControlVerdict {
+export function refuse(code: string, message: string): ControlVerdict {
   return { legal: false, code, message };
 }
 

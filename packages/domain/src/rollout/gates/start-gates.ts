@@ -7,40 +7,41 @@ import { underwayCount } from '../snapshot/drain.ts';
 import { MAX_NODES_PER_ANSWER, type NodeToRun } from '../snapshot/rollout-decision.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { activationOnHost } from './activation-on-host.ts';
-import { maxInFlight, outOfRotation, quorumGuard } from './availability-gates.ts';
+import { disruptionBudget, maxInFlight, outOfRotation, quorumGuard } from './availability-gates.ts';
 import { catchingUp, chainHalted, chainYielded, upgradedNodes } from './chain-gates.ts';
-import { disruptionBudget } from './disruption-budget.ts';
 import { forkAhead, scheduledHeight, stagingAhead } from './fork-gates.ts';
 import { agentOffline, nodeBusy, nodeHeld, nodeQuarantined, onDuty, waitingOutAnOutage } from './node-gates.ts';
 import { type GateContext, type Hold, purposeOf, type StartCandidate, type StartGate } from './start-gate.ts';
 import { freeze, maintenanceWindow, scheduledStart } from './time-gates.ts';
 import { trust } from './trust.ts';
 
-/** The gate names, in the order in which their reasons are reported. */
-export const START_GATE_NAMES = [
-  'chain_halted',
-  'chain_yielded',
-  'catching_up',
-  'upgraded_nodes',
-  'trust',
-  'freeze',
-  'maintenance_window',
-  'scheduled_start',
-  'scheduled_height',
-  'fork_ahead',
-  'staging_ahead',
-  'activation_on_host',
-  'node_quarantined',
-  'node_held',
-  'node_busy',
-  'agent_offline',
-  'on_duty',
-  'quorum_guard',
-  'out_of_rotation',
-  'disruption_budget',
-  'max_in_flight',
-] as const;
-export type StartGateName = (typeof START_GATE_NAMES)[number];
+/** The gates, in the order in which their reasons are reported. */
+const START_GATES = {
+  chain_halted: waitingOutAnOutage(chainHalted),
+  chain_yielded: chainYielded,
+  catching_up: catchingUp,
+  upgraded_nodes: upgradedNodes,
+  trust,
+  freeze,
+  maintenance_window: maintenanceWindow,
+  scheduled_start: scheduledStart,
+  scheduled_height: scheduledHeight,
+  fork_ahead: forkAhead,
+  staging_ahead: stagingAhead,
+  activation_on_host: activationOnHost,
+  node_quarantined: nodeQuarantined,
+  node_held: nodeHeld,
+  node_busy: nodeBusy,
+  agent_offline: agentOffline,
+  on_duty: onDuty,
+  quorum_guard: quorumGuard,
+  out_of_rotation: outOfRotation,
+  disruption_budget: disruptionBudget,
+  max_in_flight: maxInFlight,
+} satisfies Record<string, StartGate>;
+export type StartGateName = keyof typeof START_GATES;
+export const START_GATE_NAMES = Object.keys(START_GATES) as readonly StartGateName[];
+
 /** A node that swapped on its own is not stopped again. Only its result is collected and its health checked. */
 const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['chain_yielded', 'node_quarantined', 'node_busy'];
 
@@ -72,30 +73,6 @@ const GATES_OF_ARMING: readonly StartGateName[] = [
   'node_quarantined',
   'node_held',
 ];
-
-const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
-  chain_yielded: chainYielded,
-  chain_halted: waitingOutAnOutage(chainHalted),
-  catching_up: catchingUp,
-  upgraded_nodes: upgradedNodes,
-  trust,
-  freeze,
-  maintenance_window: maintenanceWindow,
-  scheduled_start: scheduledStart,
-  scheduled_height: scheduledHeight,
-  fork_ahead: forkAhead,
-  staging_ahead: stagingAhead,
-  activation_on_host: activationOnHost,
-  node_quarantined: nodeQuarantined,
-  node_held: nodeHeld,
-  node_busy: nodeBusy,
-  agent_offline: agentOffline,
-  on_duty: onDuty,
-  quorum_guard: quorumGuard,
-  out_of_rotation: outOfRotation,
-  disruption_budget: disruptionBudget,
-  max_in_flight: maxInFlight,
-};
 
 /** The result of evaluating the gates for a set of candidates. */
 export interface GateSelection {

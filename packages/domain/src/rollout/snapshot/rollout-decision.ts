@@ -20,12 +20,16 @@ export type RolloutDecision =
       readonly nodes: readonly NodeToRun[];
       readonly reasons: readonly Reason[];
     }
+  | SharedDecision<RolloutStatus>;
+
+/** The decisions that rollouts and groups have in common. */
+export type SharedDecision<Status> =
   | {
       readonly kind: 'wait';
-      readonly status: RolloutStatus;
+      readonly status: Status;
       readonly until: number | null;
       readonly reasons: readonly Reason[];
     }
   | { readonly kind: 'pause'; readonly status: 'paused'; readonly reason: Reason; readonly reasons: readonly Reason[] }
   | { readonly kind: 'roll_back'; readonly reason: Reason }
-  | { readonly kind: 'finish'; readonly status: RolloutStatus; readonly reason: Reason };
+  | { readonly kind: 'finish'; readonly status: Status; readonly reason: Reason };

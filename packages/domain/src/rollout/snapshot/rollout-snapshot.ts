@@ -9,7 +9,7 @@ import type { PolicyScope, ScopedNode } from '../../policy/policy-scope.ts';
 import type { QuorumFacts } from '../../policy/quorum-facts.ts';
 import type { RuleOverride } from '../../policy/rule-override.ts';
 import type { TrustFacts } from '../../release/trust-rules.ts';
-import type { NodeState } from '../../state/node-state.ts';
+import type { NodePresence } from '../../state/node-state.ts';
 import type { NodeUpgradeStatus } from '../../state/node-upgrade-status.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
 import type { FailurePolicy } from '../../state/rollout-group-status.ts';
@@ -180,17 +180,10 @@ export interface RolloutNodeFacts {
   readonly durationMs: number | null;
 }
 
-export interface FleetNodeFacts extends ScopedNode {
-  readonly nodeId: string;
+export interface FleetNodeFacts extends ScopedNode, NodePresence {
   readonly name: string;
-  readonly state: NodeState;
-  readonly online: boolean;
-  /** Last heartbeat by the server's clock; null when none ever came. */
-  readonly lastHeartbeatAt: number | null;
   /** Its last heartbeat reported a fault; `state` follows only when the next one does too. */
   readonly reportsFault?: boolean;
-  /** A cloned identity was seen. */
-  readonly quarantined: boolean;
   /** Another rollout's attempt is in flight on the node. */
   readonly busyWithRolloutId: string | null;
   /** An operator's hold, expired or not; null or omitted if there never was one or it was released. */

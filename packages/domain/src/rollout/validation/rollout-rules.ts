@@ -15,7 +15,7 @@ const urlField = ({ field }: RuledArtifact) => (field === null ? 'target_binary_
 
 export type { RolloutRuleInput, RuleId, Violation } from './rollout-rule-input.ts';
 
-/** The rules of one rollout, in the specification's order; those of a group are in `rollout-rules/group-rules.ts`. */
+/** The rules of one rollout, in the specification's order; those of a group are in `group-rules.ts`. */
 const RULES = [
   checksumGiven,
   imageChecksumPrefixed,
@@ -82,7 +82,7 @@ export function imagePinned({
 function wholeNumber(field: string, value: number | null, least: number): Violation[] {
   if (value === null || (Number.isInteger(value) && value >= least)) return [];
   const message = `${field} is ${value}: it must be a whole number of at least ${least}.`;
-  return [violation('range', `${field}_out_of_range`, field, message)];
+  return [wrong(`${field}_out_of_range`, field, message)];
 }
 
 /** Checks each number on its own. */
@@ -96,11 +96,11 @@ function single(input: RolloutRuleInput): Violation[] {
   ];
   if (!(threshold >= 0 && threshold <= 1)) {
     const message = `failure_threshold is ${threshold}: it must be a fraction of the attempted nodes, from 0 to 1.`;
-    found.push(violation('range', 'failure_threshold_out_of_range', 'failure_threshold', message));
+    found.push(wrong('failure_threshold_out_of_range', 'failure_threshold', message));
   }
   if (!Number.isFinite(healthWaitMs) || healthWaitMs < 0) {
     const message = 'health_wait_duration must be zero or more.';
-    found.push(violation('range', 'health_wait_duration_out_of_range', 'health_wait_duration', message));
+    found.push(wrong('health_wait_duration_out_of_range', 'health_wait_duration', message));
   }
   return found;
 }
@@ -111,18 +111,18 @@ function canarySize({ strategy, canarySize: given, eligibleNodes, order }: Rollo
   const field = order.canary_node_ids ? 'canary_node_ids' : 'canary_size';
   if (size === null) {
     const message = 'The canary strategy needs canary_size: how many nodes go first.';
-    return [violation('range', 'canary_size_missing', 'canary_size', message)];
+    return [wrong('canary_size_missing', 'canary_size', message)];
   }
   const alone = wholeNumber('canary_size', size, 1);
   if (alone.length > 0 || eligibleNodes === null || eligibleNodes === 0 || size < eligibleNodes) return alone;
   const message = `${field} is ${size} of ${eligibleNodes} eligible nodes: at least one node must not be a canary.`;
-  return [violation('range', 'canary_size_covers_all', field, message)];
+  return [wrong('canary_size_covers_all', field, message)];
 }
 
 function minAttempted({ minAttempted: least, eligibleNodes }: RolloutRuleInput): Violation[] {
   if (eligibleNodes === null || eligibleNodes === 0 || least <= eligibleNodes) return [];
   const message = `min_attempted is ${least} of ${eligibleNodes} eligible nodes: the failure threshold would never apply.`;
-  return [violation('range', 'min_attempted_never_reached', 'min_attempted', message)];
+  return [wrong('min_attempted_never_reached', 'min_attempted', message)];
 }
 
 /** Rejects numbers that are invalid alone or in combination, so that no rollout gets stuck later without an error. */

@@ -1,6 +1,6 @@
 import { executionClient, HTTP, query } from '../ethereum-execution.ts';
 import { executionChain, FORK_CHAINS, NETWORK_SWITCHES } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
+import { ASC_SIGNATURE, type Preset } from '../preset.ts';
 import type { Recognition } from '../recognition.ts';
 
 const geth: Preset = {
@@ -20,9 +20,7 @@ const geth: Preset = {
     },
     member: '{stem}/geth',
     signature: {
-      format: 'openpgp',
-      file: '{asset}.asc',
-      covers: 'asset',
+      ...ASC_SIGNATURE,
       fingerprints: ['FDE5A1A044FA13D2F7ADA019A61A13569BA28146'],
       key_url: 'https://keyserver.ubuntu.com/pks/lookup?op=get&search=0xA61A13569BA28146',
     },

@@ -1,6 +1,6 @@
 import { beaconNode, keymanager, validatorOf, version } from '../ethereum-consensus.ts';
 import { beaconChain, validatorChain } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
+import { ASC_SIGNATURE, type Preset } from '../preset.ts';
 import type { Recognition } from '../recognition.ts';
 
 const LIGHTHOUSE_KEYS = keymanager('--http');
@@ -17,12 +17,7 @@ const lighthouse: Preset = {
       'linux/arm64': 'lighthouse-v{version}-aarch64-unknown-linux-gnu.tar.gz',
     },
     member: 'lighthouse',
-    signature: {
-      format: 'openpgp',
-      file: '{asset}.asc',
-      covers: 'asset',
-      fingerprints: ['15E66D941F697E28F49381F426416DC3F30674B0'],
-    },
+    signature: { ...ASC_SIGNATURE, fingerprints: ['15E66D941F697E28F49381F426416DC3F30674B0'] },
     image: 'sigp/lighthouse:v{version}',
   },
   // These releases dropped the migrations from before database schemas 16 and 19.

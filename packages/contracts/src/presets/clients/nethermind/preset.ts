@@ -1,6 +1,6 @@
 import { executionClient, query } from '../ethereum-execution.ts';
 import { executionChain } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
+import { ASC_SIGNATURE, type Preset } from '../preset.ts';
 import type { Recognition } from '../recognition.ts';
 
 const nethermind: Preset = {
@@ -17,12 +17,7 @@ const nethermind: Preset = {
     },
     member: 'nethermind',
     layout: 'directory',
-    signature: {
-      format: 'openpgp',
-      file: '{asset}.asc',
-      covers: 'asset',
-      fingerprints: ['AD1279765093C6759CD8A40024A774616F1E617E'],
-    },
+    signature: { ...ASC_SIGNATURE, fingerprints: ['AD1279765093C6759CD8A40024A774616F1E617E'] },
     image: 'nethermind/nethermind:{version}',
   },
   hazards: [],

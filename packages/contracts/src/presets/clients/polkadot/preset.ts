@@ -1,4 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
+import { ASC_SIGNATURE, NODE_TYPES, type Preset } from '../preset.ts';
 import type { Recognition } from '../recognition.ts';
 
 const polkadot: Preset = {
@@ -45,9 +45,7 @@ const polkadot: Preset = {
     })),
     checksums: '{asset}.sha256',
     signature: {
-      format: 'openpgp',
-      file: '{asset}.asc',
-      covers: 'asset',
+      ...ASC_SIGNATURE,
       fingerprints: ['90BD75EBBB8E95CB3DA6078F94A4029AB4B35DAE', '9D4B2B6EB8F97156D19669A9FF0812D491B96798'],
     },
     image: 'parity/polkadot:{version}',

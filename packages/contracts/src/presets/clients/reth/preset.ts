@@ -1,6 +1,6 @@
 import { executionClient, HTTP, query } from '../ethereum-execution.ts';
 import { executionChain, FORK_CHAINS } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
+import { ASC_SIGNATURE, type Preset } from '../preset.ts';
 import type { Recognition } from '../recognition.ts';
 
 const reth: Preset = {
@@ -15,12 +15,7 @@ const reth: Preset = {
       'linux/arm64': 'reth-v{version}-aarch64-unknown-linux-gnu.tar.gz',
     },
     member: 'reth',
-    signature: {
-      format: 'openpgp',
-      file: '{asset}.asc',
-      covers: 'asset',
-      fingerprints: ['50FB7CC55B2E8AFA59FE03B7AA5ED56A7FBF253E'],
-    },
+    signature: { ...ASC_SIGNATURE, fingerprints: ['50FB7CC55B2E8AFA59FE03B7AA5ED56A7FBF253E'] },
     image: 'ghcr.io/paradigmxyz/reth:v{version}',
   },
   hazards: ['The move to database v2 is a separate step, which takes up to a day on an archive node.'],
