@@ -29,7 +29,7 @@ const enter = (): Promise<SignedIn> => signIn(browser, { url, key: api.key }, { 
 /** Every page: its name, its path, and a text that appears only once its data has loaded. */
 const PAGES: readonly (readonly [string, () => string, string])[] = [
   ['rollouts', () => '/rollouts', 'Breaking migration: an operator must approve the canary batch.'],
-  ['rollout', () => `/rollouts/${fleet.rolloutId}`, 'Being upgraded: 3 nodes (batch 2).'],
+  ['rollout', () => `/rollouts/${fleet.rolloutId}`, 'In progress: 3 nodes (batch 2).'],
   ['fleet', () => '/nodes', 'full-0003'],
   ['node', () => `/nodes/${fleet.failedNodeId}`, 'edited on the host'],
   ['incidents', () => '/incidents', 'Restore the snapshot of last night before you retry.'],

@@ -120,6 +120,6 @@ export function renderRolloutNodes(rollout: RolloutView, nodes: readonly Rollout
 
 /** The number of nodes in each status, per batch. */
 export function renderRolloutBatches(rollout: RolloutView, { items }: RolloutBatchesView): string {
-  const rows = items.map((range) => [batchRangeName(rollout, range), range.nodes, batchCountsText(range)]);
+  const rows = items.map((range) => [batchRangeName(rollout, range), range.nodes, batchCountsText(rollout, range)]);
   return renderTable(['batch', 'nodes', 'status'], rows);
 }

@@ -28,7 +28,7 @@ export function happeningText({ kind, data, reason }: EventView): string {
   if (kind === 'node_state_changed' && to) {
     if (to === 'maintenance') return 'maintenance started';
     const isUnread = to === 'syncing' && reason?.params.sync_status !== 'syncing';
-    return isUnread ? 'health not confirmed' : `node is ${words(to)}`;
+    return isUnread ? 'health not confirmed' : `now ${words(to)}`;
   }
   if (kind.startsWith('node_upgrade_') && typeof to === 'string') {
     if (to === 'in_progress') return reason?.code === 'rollback_by_operator' ? 'rolling back' : 'started';

@@ -58,9 +58,14 @@ export function batchRangeName(rollout: Pick<RolloutView, 'strategy'>, range: Ba
   return name === 'canary' ? name : `batch ${name}`;
 }
 
+/** A status that nodes are counted by. Until a rollback is requested, only a failure rolls a node back. */
+export function countedStatusText({ direction }: Pick<RolloutView, 'direction'>, status: string): string {
+  return status === 'rolled_back' && direction === 'upgrade' ? 'failed and rolled back' : status.replaceAll('_', ' ');
+}
+
 /** `4 in progress, 6 succeeded` */
-export function batchCountsText({ counts }: BatchRangeView): string {
-  return counts.map(({ status, nodes }) => `${nodes} ${status.replaceAll('_', ' ')}`).join(', ');
+export function batchCountsText(rollout: RolloutView, { counts }: BatchRangeView): string {
+  return counts.map(({ status, nodes }) => `${nodes} ${countedStatusText(rollout, status)}`).join(', ');
 }
 
 /** The node's staging state, e.g. `staged` or `not ready: the disk is full`; null if the rollout does not stage. */

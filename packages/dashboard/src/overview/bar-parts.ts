@@ -36,7 +36,7 @@ export function versionParts({ versions }: ChainSummary['components'][number]): 
 
 export function progressParts(rollout: RunningView): BarPart[] {
   const parts = [
-    { name: 'succeeded', count: rollout.succeeded_nodes, color: 'var(--good)' },
+    { name: rollout.rolling_back ? 'to roll back' : 'succeeded', count: rollout.succeeded_nodes, color: 'var(--good)' },
     { name: 'failed', count: rollout.failed_nodes, color: 'var(--bad)' },
     { name: 'in progress', count: rollout.in_flight_nodes, color: 'var(--busy)' },
     { name: 'skipped', count: rollout.skipped_nodes, color: 'var(--quiet)' },

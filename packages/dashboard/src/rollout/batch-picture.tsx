@@ -25,7 +25,7 @@ export function BatchPicture({
           <span>{batchRangeName(rollout, range)}</span>
           <div>
             {range.nodes > MOST_CELLS ? <Bar range={range} /> : <Cells range={range} />}
-            <div className="batch-text">{batchCountsText(range)}</div>
+            <div className="batch-text">{batchCountsText(rollout, range)}</div>
           </div>
         </li>
       ))}

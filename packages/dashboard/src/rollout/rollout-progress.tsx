@@ -1,6 +1,6 @@
 import type { RolloutBatchesView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { progressOf, thresholdText } from '@hoodcloud/contracts/http/view-text';
+import { countedStatusText, progressOf, thresholdText } from '@hoodcloud/contracts/http/view-text';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
 import { Text } from '@mantine/core';
 import { Ago } from '../components/ago.tsx';
@@ -26,7 +26,7 @@ const COLORS: Readonly<Record<NodeUpgradeStatus, string>> = {
 /** How far a rollout has got, what it is doing now, and its batches. */
 export function RolloutProgress({ rollout }: { readonly rollout: RolloutDetail }) {
   const batches = useRolloutBatches(rollout.id);
-  const parts = partsOf(batches.data);
+  const parts = partsOf(rollout, batches.data);
   return (
     <div className="rollout-top">
       <Panel title="Progress">
@@ -35,7 +35,7 @@ export function RolloutProgress({ rollout }: { readonly rollout: RolloutDetail }
           <span>
             <StatusMark status={rollout.status} />{' '}
             <span className="batch-text">
-              changed <Ago at={rollout.status_changed_at} />
+              (status changed <Ago at={rollout.status_changed_at} />)
             </span>
           </span>
         </div>
@@ -56,10 +56,10 @@ export function RolloutProgress({ rollout }: { readonly rollout: RolloutDetail }
   );
 }
 
-function partsOf(batches: RolloutBatchesView | undefined): BarPart[] {
+function partsOf(rollout: RolloutDetail, batches: RolloutBatchesView | undefined): BarPart[] {
   const counts = batches?.items.flatMap((range) => range.counts) ?? [];
   return Object.entries(COLORS).map(([status, color]) => ({
-    name: status.replaceAll('_', ' '),
+    name: countedStatusText(rollout, status),
     count: counts.reduce((sum, one) => sum + (one.status === status ? one.nodes : 0), 0),
     color,
   }));

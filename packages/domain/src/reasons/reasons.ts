@@ -20,7 +20,7 @@ export const REASONS = {
   // waiting
   not_started: { severity: 'info', sentence: 'Waiting to be started.' },
   targets_unresolved: { severity: 'info', sentence: 'Selecting the nodes of the rollout.' },
-  nodes_in_flight: { severity: 'info', sentence: 'Being upgraded: {count nodes} (batch {batch}).' },
+  nodes_in_flight: { severity: 'info', sentence: 'In progress: {count nodes} (batch {batch}).' },
   nodes_offered: { severity: 'info', sentence: 'About to start: {count nodes}.' },
   pausing: { severity: 'info', sentence: 'Pausing: waiting for {count nodes} in flight to finish.' },
   canceling: { severity: 'info', sentence: 'Canceling: waiting for {count nodes} in flight to finish.' },
