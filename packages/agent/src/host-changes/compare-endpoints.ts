@@ -1,4 +1,4 @@
-import type { EndpointName } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { EndpointName } from '@hoodcloud/contracts/presets/clients/preset';
 import { plainName } from '../discovery/commands/invocation.ts';
 import type { Service } from '../discovery/facts/host-facts.ts';
 import type { Part } from '../discovery/rules/part.ts';

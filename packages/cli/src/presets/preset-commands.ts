@@ -1,5 +1,4 @@
-import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
-import type { Recognition } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { Preset, Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { PRESET_NAMES, PRESETS, presetNamed, unknownPresetMessage } from '@hoodcloud/contracts/presets/presets';
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import type { Command } from 'commander';

@@ -4,10 +4,10 @@ import { parseShare } from '@hoodcloud/domain/policy/quorum-facts';
 import { parseAllowedOrigin } from '@hoodcloud/domain/release/allowed-origin';
 import { DRAFT_PROOFS } from '@hoodcloud/domain/upcoming/draft-trust';
 import { z } from 'zod';
+import { checksumSchema } from './manifest-artifacts.ts';
 import { endpointNameSchema, probesSchema, referenceSchema } from './profile-probes.ts';
 import { profileWatchSchema } from './profile-watch.ts';
 import { releaseSourceSchema } from './release-source.ts';
-import { checksumSchema } from './upgrade-manifest.ts';
 import { hookCommandSchema } from './vendor-hook.ts';
 
 const cel = z.string().min(1);

@@ -81,13 +81,10 @@ export const releaseFilesSchema = z
     }
   });
 
-export const NO_ARCHIVE = 'is missing: the binary is not a member of an archive that could contain this file';
+const NO_ARCHIVE = 'is missing: the binary is not a member of an archive that could contain this file';
 
 /** The positions of the files that are to come from the binary's archive although it has none. */
-export function filesWithoutArchive(
-  member: string | undefined,
-  files: z.infer<typeof releaseFilesSchema> = [],
-): number[] {
+function filesWithoutArchive(member: string | undefined, files: z.infer<typeof releaseFilesSchema> = []): number[] {
   if (member !== undefined) return [];
   return files.flatMap((file, index) => (file.url === undefined && file.member !== undefined ? [index] : []));
 }

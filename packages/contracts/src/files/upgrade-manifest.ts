@@ -6,18 +6,14 @@ import { z } from 'zod';
 import { configEditsSchema } from './config-edit.ts';
 import { containerChangeSchema } from './container-change.ts';
 import {
-  archiveMemberSchema,
   checksumSchema,
   configConflicts,
+  platformArtifactSchema,
   platformArtifactsSchema,
   releaseConflicts,
-  releaseFilesSchema,
 } from './manifest-artifacts.ts';
 import { manifestForkSchema } from './manifest-fork.ts';
-import { artifactSignatureSchema } from './signatures.ts';
 import { vendorHooksSchema } from './vendor-hook.ts';
-
-export { archiveMemberSchema, artifactSignatureSchema, checksumSchema, platformArtifactsSchema };
 
 /** One config file that an upgrade changes. */
 export const configChangeSchema = z.strictObject({
@@ -87,15 +83,9 @@ const manifestFields = z.strictObject({
   target_checksum: checksumSchema
     .optional()
     .describe('Checksum of the download, or the image digest, as `sha256:<hex>`. Required with `target_url`.'),
-  target_member: archiveMemberSchema
-    .optional()
-    .describe('Path of the binary inside the archive. Omit if the download is the binary itself.'),
-  target_signature: artifactSignatureSchema
-    .optional()
-    .describe('A detached signature of the download. Omit if it is not signed.'),
-  target_files: releaseFilesSchema
-    .optional()
-    .describe('Further files that are replaced together with the binary, in one stop.'),
+  target_member: platformArtifactSchema.shape.member,
+  target_signature: platformArtifactSchema.shape.signature,
+  target_files: platformArtifactSchema.shape.files,
   artifacts: platformArtifactsSchema
     .optional()
     .describe(

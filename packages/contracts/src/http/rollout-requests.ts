@@ -1,9 +1,3 @@
-import {
-  archiveMemberSchema,
-  artifactSignatureSchema,
-  configChangeSchema,
-  platformArtifactsSchema,
-} from '@hoodcloud/contracts/files/upgrade-manifest';
 import { ACTIVATION_MODES } from '@hoodcloud/domain/fork/staging';
 import {
   MIGRATION_TYPES,
@@ -13,7 +7,8 @@ import {
 import { DURATION_PATTERN, parseDuration } from '@hoodcloud/domain/time/duration-text';
 import { z } from 'zod';
 import { nameSchema, optionalReason, shortNameSchema, timeInputSchema, uuidSchema } from '../common/fields.ts';
-import { upgradesFromSchema } from '../files/upgrade-manifest.ts';
+import { platformArtifactSchema, platformArtifactsSchema } from '../files/manifest-artifacts.ts';
+import { configChangeSchema, upgradesFromSchema } from '../files/upgrade-manifest.ts';
 import { policyNameSchema, weeklyWindowSchema } from '../policies/policy-specs.ts';
 import { batchOrderFields, failureClassesSchema, optionRequestFields } from './rollout-options.ts';
 
@@ -76,12 +71,8 @@ export const createRolloutSchema = z
         'Checksum of the download, or the image digest, as ' +
           '`sha256:<hex>`. Required without `upgrade_id` or `artifacts`.',
       ),
-    target_artifact_member: archiveMemberSchema
-      .optional()
-      .describe('Path of the binary inside the archive. Omit if the download is the binary itself.'),
-    target_artifact_signature: artifactSignatureSchema
-      .optional()
-      .describe('A detached signature of the download. Omit if it is not signed.'),
+    target_artifact_member: platformArtifactSchema.shape.member,
+    target_artifact_signature: platformArtifactSchema.shape.signature,
     artifacts: platformArtifactsSchema
       .optional()
       .describe(

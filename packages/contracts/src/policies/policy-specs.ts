@@ -9,7 +9,7 @@ export const policyNameSchema = z
 
 const names = z.array(z.string().min(1).max(100)).min(1).max(1000);
 
-/** Which nodes a policy is for (`PolicyScope` of domain/policy-scope.ts); `{}` is the whole fleet. */
+/** Which nodes a policy is for (`PolicyScope` of the domain); `{}` is the whole fleet. */
 export const policyScopeSchema = z
   .strictObject({
     chains: names

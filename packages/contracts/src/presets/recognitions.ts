@@ -1,5 +1,5 @@
 import { CLIENTS } from './client-list.ts';
-import type { Recognition } from './clients/recognition.ts';
+import type { Recognition } from './clients/preset.ts';
 
 /** The first that matches a program wins, so the one that accepts any name is last. */
 export const RECOGNITIONS: readonly Recognition[] = CLIENTS.flatMap(({ recognitions }) => recognitions).sort(

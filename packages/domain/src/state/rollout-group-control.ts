@@ -1,3 +1,4 @@
+import type { RolloutControl } from './rollout-control.ts';
 import type { RolloutGroupStatus } from './rollout-group-status.ts';
 
 /** The controls that an operator can send to a group: the signals of spec "RolloutGroupWorkflow", and start and stage. */
@@ -5,12 +6,8 @@ export const ROLLOUT_GROUP_CONTROLS = ['start', 'pause', 'resume', 'cancel', 'ro
 export type RolloutGroupControlKind = (typeof ROLLOUT_GROUP_CONTROLS)[number];
 
 /** One stored control, oldest first in a snapshot. Times are epoch milliseconds. */
-export interface RolloutGroupControl {
-  readonly id: string;
+export interface RolloutGroupControl extends Pick<RolloutControl, 'id' | 'actor' | 'reason' | 'createdAt'> {
   readonly kind: RolloutGroupControlKind;
-  readonly actor: string;
-  readonly reason: string | null;
-  readonly createdAt: number;
   /** `skip` names a component; null for the others. */
   readonly componentIndex: number | null;
 }

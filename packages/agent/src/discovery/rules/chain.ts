@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { ChainRecognition } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { ChainRecognition } from '@hoodcloud/contracts/presets/clients/preset';
 
 export interface ChainFinding {
   /** Null unless it is certain. */

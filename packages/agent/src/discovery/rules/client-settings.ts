@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { FileRecognition, Recognition, Setting } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { FileRecognition, Recognition, Setting } from '@hoodcloud/contracts/presets/clients/preset';
 import { formatOfPath } from '@hoodcloud/domain/config/config-key';
 import { ConfigDocument } from '../../config-edits/formats/config-document.ts';
 import { type ConfigValue, isList, isMap, Verbatim } from '../../config-edits/formats/config-syntax.ts';

@@ -1,9 +1,4 @@
-import type {
-  EndpointName,
-  EndpointRecognition,
-  Query,
-  Setting,
-} from '@hoodcloud/contracts/presets/clients/recognition';
+import type { EndpointName, EndpointRecognition, Query, Setting } from '@hoodcloud/contracts/presets/clients/preset';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
 import type { EndpointConfig } from '../../config/probe-fields.ts';

@@ -1,4 +1,4 @@
-import type { Recognition } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { chainOf } from './chain.ts';
 
 /** What can be seen of a program that has a known client's name. */

@@ -1,4 +1,4 @@
-import type { Role } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { Role } from '@hoodcloud/contracts/presets/clients/preset';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { leadsTo } from './addresses.ts';
 import type { Interview } from './interview.ts';

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { Setting } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { Setting } from '@hoodcloud/contracts/presets/clients/preset';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { isWithin } from '../../host/resolve-links.ts';
 import { findProgram } from '../commands/follow-command.ts';

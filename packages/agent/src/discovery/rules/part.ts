@@ -1,4 +1,4 @@
-import type { Role } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { Role } from '@hoodcloud/contracts/presets/clients/preset';
 import type { Service, ServiceRuntime } from '../facts/host-facts.ts';
 import type { Address } from './addresses.ts';
 import type { ChainFinding } from './chain.ts';

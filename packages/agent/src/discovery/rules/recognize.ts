@@ -1,4 +1,4 @@
-import type { Recognition } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { NOT_NODES, RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { withoutTag } from '../../runtime/docker/api/image-reference.ts';
 import { commandWords, leadingCommands } from '../commands/arguments.ts';

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
-import type { Query, Recognition } from '@hoodcloud/contracts/presets/clients/recognition';
+import type { Preset, Query, Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';

@@ -1,4 +1,4 @@
-import type { Recognition } from './recognition.ts';
+import type { Recognition } from './preset.ts';
 
 /** A network of Bitcoin Core or a fork, as `-chain` and the sections of the config file name it. */
 interface Network {

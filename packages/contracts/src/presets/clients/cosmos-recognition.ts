@@ -1,4 +1,4 @@
-import type { Recognition } from './recognition.ts';
+import type { Recognition } from './preset.ts';
 
 export const COMETBFT = {
   role: 'node',

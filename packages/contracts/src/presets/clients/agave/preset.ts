@@ -1,5 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 
 /** The error of `getHealth` for a node that is behind, or cannot tell. */
 const NODE_UNHEALTHY = -32005;

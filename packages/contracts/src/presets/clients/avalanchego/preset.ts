@@ -1,5 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 
 const avalanchego: Preset = {
   title: 'AvalancheGo',

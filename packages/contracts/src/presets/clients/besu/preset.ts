@@ -1,7 +1,5 @@
-import { executionClient, query } from '../ethereum-execution.ts';
-import { executionChain } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { clientVersion, executionChain, executionClient } from '../ethereum.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 const besu: Preset = {
   ...executionClient('Start Besu with --rpc-http-enabled. It listens on port 8545.'),
@@ -42,6 +40,6 @@ export const recognitions: readonly Recognition[] = [
         host: { options: ['rpc-http-host'] },
       },
     },
-    version: { query },
+    version: { query: clientVersion },
   },
 ];

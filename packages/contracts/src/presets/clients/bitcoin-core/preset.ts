@@ -1,6 +1,5 @@
 import { coreRecognition } from '../bitcoin-recognition.ts';
-import { NODE_TYPES, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 
 export const bitcoinCore: Preset = {
   title: 'Bitcoin Core',

@@ -1,5 +1,4 @@
-import { NODE_TYPES, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 
 // The legacy tracing system, which older config files select, has other names for the same series.
 const PEERS = 'metrics.cardano_node_metrics_peerSelection_Hot_int';

@@ -1,8 +1,7 @@
 import { DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
 import { sdkChain } from '../cosmos-recognition.ts';
 import { cosmosSdk } from '../cosmos-sdk/preset.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 const celestiaApp: Preset = {
   ...cosmosSdk,

@@ -1,6 +1,5 @@
 import { COMETBFT } from '../cosmos-recognition.ts';
-import { NODE_TYPES, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 
 export const DOUBLE_SIGN_CHECK =
   'A validator with double_sign_check_height above 0 exits until that many blocks have passed. ' +

@@ -1,7 +1,6 @@
 import { cometbft, DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
 import { sdkChain } from '../cosmos-recognition.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 const { binary: _, ...anyBinary } = cometbft;
 

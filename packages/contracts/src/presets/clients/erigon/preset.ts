@@ -1,7 +1,5 @@
-import { executionClient, HTTP, query } from '../ethereum-execution.ts';
-import { executionChain, FORK_CHAINS } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { clientVersion, executionChain, executionClient, FORK_CHAINS, HTTP } from '../ethereum.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 const erigon: Preset = {
   ...executionClient('Add eth and net to --http.api. It listens on port 8545.'),
@@ -42,6 +40,6 @@ export const recognitions: readonly Recognition[] = [
     endpoints: {
       rpc: { ...HTTP, enabled: { switches: { http: 'true', 'http.enabled': 'true' }, defaults: ['true'] } },
     },
-    version: { query, args: ['--version'] },
+    version: { query: clientVersion, args: ['--version'] },
   },
 ];

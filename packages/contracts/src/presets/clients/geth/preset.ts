@@ -1,7 +1,5 @@
-import { executionClient, HTTP, query } from '../ethereum-execution.ts';
-import { executionChain, FORK_CHAINS, NETWORK_SWITCHES } from '../ethereum-networks.ts';
-import { ASC_SIGNATURE, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { clientVersion, executionChain, executionClient, FORK_CHAINS, HTTP, NETWORK_SWITCHES } from '../ethereum.ts';
+import { ASC_SIGNATURE, type Preset, type Recognition } from '../preset.ts';
 
 const geth: Preset = {
   ...executionClient('Start geth with --http. It listens on port 8545.'),
@@ -67,6 +65,6 @@ export const recognitions: readonly Recognition[] = [
         host: { ...HTTP.host, keys: ['config:Node.HTTPHost'] },
       },
     },
-    version: { query, args: ['version'] },
+    version: { query: clientVersion, args: ['version'] },
   },
 ];

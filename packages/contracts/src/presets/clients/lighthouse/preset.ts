@@ -1,7 +1,5 @@
-import { beaconNode, keymanager, validatorOf, version } from '../ethereum-consensus.ts';
-import { beaconChain, validatorChain } from '../ethereum-networks.ts';
-import { ASC_SIGNATURE, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { beaconChain, beaconNode, beaconVersion, keymanager, validatorChain, validatorOf } from '../ethereum.ts';
+import { ASC_SIGNATURE, type Preset, type Recognition } from '../preset.ts';
 
 const LIGHTHOUSE_KEYS = keymanager('--http');
 
@@ -41,7 +39,7 @@ const LIGHTHOUSE = {
   programs: ['lighthouse'],
   images: ['sigp/lighthouse'],
   data_dir: { options: ['datadir', 'd', 'validators-dir'], defaults: ['~/.lighthouse/{network}', '~/.lighthouse'] },
-  version,
+  version: beaconVersion,
 } as const;
 
 export const recognitions: readonly Recognition[] = [

@@ -1,7 +1,6 @@
 import { bitcoinCore } from '../bitcoin-core/preset.ts';
 import { coreRecognition } from '../bitcoin-recognition.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 const litecoinCore: Preset = {
   ...bitcoinCore,

@@ -1,7 +1,5 @@
-import { beaconNode, keymanager, validatorOf, version } from '../ethereum-consensus.ts';
-import { beaconChain, validatorChain } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { beaconChain, beaconNode, beaconVersion, keymanager, validatorChain, validatorOf } from '../ethereum.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 const LODESTAR_KEYS = keymanager('--keymanager');
 
@@ -36,7 +34,7 @@ const LODESTAR = {
   options_file: { file: 'config' },
   files: { config: { path: { options: ['rcConfig'] } } },
   data_dir: { options: ['dataDir', 'data-dir'], defaults: ['~/.local/share/lodestar/{network}'] },
-  version,
+  version: beaconVersion,
 } as const;
 
 export const recognitions: readonly Recognition[] = [

@@ -1,7 +1,5 @@
-import { executionClient, query } from '../ethereum-execution.ts';
-import { executionChain } from '../ethereum-networks.ts';
-import { ASC_SIGNATURE, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { clientVersion, executionChain, executionClient } from '../ethereum.ts';
+import { ASC_SIGNATURE, type Preset, type Recognition } from '../preset.ts';
 
 const nethermind: Preset = {
   ...executionClient('Set JsonRpc.Enabled to true. It listens on port 8545.'),
@@ -51,6 +49,6 @@ export const recognitions: readonly Recognition[] = [
         host: { options: ['JsonRpc.Host', 'jsonrpc-host'], keys: ['config:JsonRpc.Host'] },
       },
     },
-    version: { query, args: ['--version'] },
+    version: { query: clientVersion, args: ['--version'] },
   },
 ];

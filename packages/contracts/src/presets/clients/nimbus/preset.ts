@@ -1,7 +1,5 @@
-import { beaconNode, keymanager, validatorClient, version } from '../ethereum-consensus.ts';
-import { beaconChain, validatorChain } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
-import type { EndpointRecognition, Recognition } from '../recognition.ts';
+import { beaconChain, beaconNode, beaconVersion, keymanager, validatorChain, validatorClient } from '../ethereum.ts';
+import type { EndpointRecognition, Preset, Recognition } from '../preset.ts';
 
 const NIMBUS_KEYS = keymanager('--keymanager, --keymanager-token-file and a free --keymanager-port');
 
@@ -43,7 +41,7 @@ export const presets = { nimbus, 'nimbus-validator': nimbusValidator } as const;
 const NIMBUS = {
   options_file: { file: 'config' },
   files: { config: { path: { options: ['config-file'] }, format: 'toml' } },
-  version,
+  version: beaconVersion,
 } as const;
 
 const NIMBUS_KEYMANAGER: EndpointRecognition = {

@@ -1,7 +1,6 @@
 import { sdkChain } from '../cosmos-recognition.ts';
 import { cosmosSdk } from '../cosmos-sdk/preset.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 const osmosis: Preset = {
   ...cosmosSdk,

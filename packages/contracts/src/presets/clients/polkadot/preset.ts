@@ -1,5 +1,4 @@
-import { ASC_SIGNATURE, NODE_TYPES, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { ASC_SIGNATURE, NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 
 const polkadot: Preset = {
   title: 'Polkadot',

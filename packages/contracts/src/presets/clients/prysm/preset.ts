@@ -1,7 +1,13 @@
-import { beaconNode, keymanager, validatorClient, version } from '../ethereum-consensus.ts';
-import { beaconChain, NETWORK_SWITCHES, validatorChain } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import {
+  beaconChain,
+  beaconNode,
+  beaconVersion,
+  keymanager,
+  NETWORK_SWITCHES,
+  validatorChain,
+  validatorClient,
+} from '../ethereum.ts';
+import type { Preset, Recognition } from '../preset.ts';
 
 function prysmReleases(binary: string): Preset['releases'] {
   return {
@@ -46,7 +52,7 @@ const PRYSM = {
   options_file: { file: 'config' },
   files: { config: { path: { options: ['config-file'] }, format: 'yaml' } },
   data_dir: { options: ['datadir'], defaults: ['~/.eth2'] },
-  version,
+  version: beaconVersion,
 } as const;
 
 export const recognitions: readonly Recognition[] = [

@@ -1,7 +1,5 @@
-import { executionClient, HTTP, query } from '../ethereum-execution.ts';
-import { executionChain, FORK_CHAINS } from '../ethereum-networks.ts';
-import { ASC_SIGNATURE, type Preset } from '../preset.ts';
-import type { Recognition } from '../recognition.ts';
+import { clientVersion, executionChain, executionClient, FORK_CHAINS, HTTP } from '../ethereum.ts';
+import { ASC_SIGNATURE, type Preset, type Recognition } from '../preset.ts';
 
 const reth: Preset = {
   ...executionClient('Start reth with --http. It listens on port 8545.'),
@@ -35,6 +33,6 @@ export const recognitions: readonly Recognition[] = [
     data_dir: { options: ['datadir'], defaults: ['~/.local/share/reth/{network}'] },
     chain: executionChain({ options: ['chain'], switches: { dev: 'dev' }, defaults: ['mainnet'] }),
     endpoints: { rpc: { ...HTTP, enabled: { switches: { http: 'true' } } } },
-    version: { query, args: ['--version'] },
+    version: { query: clientVersion, args: ['--version'] },
   },
 ];

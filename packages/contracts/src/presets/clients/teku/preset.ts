@@ -1,7 +1,5 @@
-import { beaconNode, keymanager, validatorOf, version } from '../ethereum-consensus.ts';
-import { beaconChain, validatorChain } from '../ethereum-networks.ts';
-import type { Preset } from '../preset.ts';
-import type { EndpointRecognition, Recognition } from '../recognition.ts';
+import { beaconChain, beaconNode, beaconVersion, keymanager, validatorChain, validatorOf } from '../ethereum.ts';
+import type { EndpointRecognition, Preset, Recognition } from '../preset.ts';
 
 const TEKU_KEYS = keymanager('--validator-api-enabled, and --validator-api-keystore-file for its TLS certificate');
 
@@ -39,7 +37,7 @@ const TEKU = {
   options_file: { file: 'config' },
   files: { config: { path: { options: ['config-file', 'c'] }, format: 'yaml' } },
   data_dir: { options: ['data-base-path', 'data-path'], defaults: ['~/.local/share/teku'] },
-  version,
+  version: beaconVersion,
 } as const;
 
 const TEKU_VALIDATOR = ['validator-client', 'vc'];
