@@ -94,6 +94,20 @@ export const iniSyntax: ConfigSyntax = {
   },
 };
 
+/** The switches by which Bitcoin's family selects a network, and the section of each. */
+const NETWORKS = { regtest: 'regtest', testnet: 'test', testnet4: 'testnet4', signet: 'signet' };
+/** Their values add up instead of overriding each other. */
+const ADDITIVE = /^(addnode|seednode|connect|debug|rpcauth|rpcallowip|whitelist|onlynet|uacomment|includeconf)$/;
+
+/** The key under the selected network's section that the client reads instead of this one; null if there is none. */
+export function overridingKey(text: string, key: string): string | null {
+  const values = new Map(settingsOf(text).map(({ name, source }) => [name, source]));
+  const switched = Object.entries(NETWORKS).find(([name]) => values.get(name) === '1')?.[1];
+  const other = `${values.get('chain') ?? switched ?? 'main'}.${key}`;
+  const differs = values.has(key) && values.has(other) && values.get(other) !== values.get(key);
+  return differs && !ADDITIVE.test(key) ? other : null;
+}
+
 function settingsOf(text: string): Setting[] {
   return sectionsOf(text).flatMap(({ settings }) => settings);
 }

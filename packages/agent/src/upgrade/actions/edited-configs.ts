@@ -5,6 +5,7 @@ import { type FileChange, isSameContent, revertedContent } from '../../config-ed
 import { ConfigDocument } from '../../config-edits/formats/config-document.ts';
 import { MAX_EDITED_BYTES, TOO_LARGE } from '../../config-edits/formats/config-limits.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import { overridingKey } from '../../config-edits/formats/ini-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
@@ -30,6 +31,15 @@ export async function readDocument(
 export async function plannedEdit(runtime: RuntimeAdapter, path: string, edit: FileEdit): Promise<FileChange> {
   const document = await readDocument(runtime, path, edit);
   const edited = document.edit(edit.keys);
+  const names = edit.format === 'ini' ? edit.keys.map((key) => key.path.join('.')) : [];
+  for (const name of names) {
+    const other = overridingKey(edited.text, name);
+    if (other === null || names.includes(other)) continue;
+    throw new AgentError(
+      'config_edit_refused',
+      `${name} would have no effect in ${path}: ${other} overrides it, so set that key`,
+    );
+  }
   const changed = edit.keys.filter((key) => !isDeepStrictEqual(document.get(key.path), edited.get(key.path)));
   return {
     path,
