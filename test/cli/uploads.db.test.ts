@@ -42,6 +42,19 @@ const uploads = async (): Promise<UploadView[]> =>
 const artifactsOf = async (chain: string) => (await rig.manifests(chain))[0]?.upgrade?.artifacts;
 
 describe('hoodctl upgrade --file', () => {
+  it('refuses a file that a node runs as another version, also when it is repeated from the stored manifest', async () => {
+    const chain = await rig.chain({ nodes: [AMD64] });
+    await rig.api.database.pool.query(
+      `insert into node_config_state (node_id, binary_name, binary_version, binary_checksum)
+       select id, 'cometbft', 'v1', $2 from nodes where chain_profile_id = $1
+       on conflict (node_id, binary_name) do update set binary_version = 'v1', binary_checksum = $2`,
+      [chain, `sha256:${sha256(BUILD)}`],
+    );
+    const refused = { code: 1, out: expect.stringContaining('this file is known as v1, not v2') };
+    expect(await upgrade(chain, '--file', file('cometbft', BUILD), '--yes', '--no-watch')).toMatchObject(refused);
+    expect(await upgrade(chain, '--yes', '--no-watch')).toMatchObject(refused);
+  });
+
   it("reads each file's platform and binary, and does not send a file twice", async () => {
     const chain = await rig.chain({ nodes: [AMD64, ARM64] });
     const archive = await packFiles({ 'bin/cometbft': elf('other', 'arm64'), 'bin/tool': elf('tool') });

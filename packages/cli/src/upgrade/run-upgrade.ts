@@ -131,6 +131,12 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
   const isDone = plan.ineligible.every(({ reason: { code } }) =>
     ['already_at_target', 'node_type_mismatch', 'binary_missing'].includes(code),
   );
+  if (plan.known_as) {
+    const sentence = `Not started: this file is known as ${plan.known_as.join(', ')}, not ${plan.target_version}.`;
+    const anyway =
+      count === 0 || saved instanceof ApiError ? '' : `. To install this one anyway: hoodctl plan start ${saved.id}`;
+    return end(upgrade, { exitCode: EXIT.failed, sentence, next: `give the right file, with --replace${anyway}` });
+  }
   if (count === 0 && plan.ineligible.length > 0) {
     const sentence = isDone ? 'Nothing to do: the nodes already run this release.' : 'No node can be upgraded now.';
     const lacksKind = plan.ineligible.some(({ reason }) => reason.code === 'no_artifact_for_runtime');

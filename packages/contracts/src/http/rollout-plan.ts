@@ -283,6 +283,10 @@ export const rolloutPlanSchema = z
         }),
       )
       .describe('The versions that the nodes run now.'),
+    known_as: z
+      .array(z.string())
+      .optional()
+      .describe("The other versions as which the chain's nodes have run the target's files. Absent if there are none."),
     downgrades: z
       .array(downgradeSchema)
       .optional()

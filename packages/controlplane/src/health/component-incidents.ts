@@ -122,7 +122,7 @@ function driftIncident(suspect: Suspect): NewIncident[] {
       nodeId,
       rolloutId: null,
       dedupeKey: `version_drift:${nodeId}:${binary}:${kind}:${kind === 'file_differs' ? installed : (running ?? installed)}`,
-      summary: `${messageOf(why)} Find out what changed it, then roll the version out again or resolve this incident to accept it.`,
+      summary: `${messageOf(why)} If that was a local rollback, \`hoodcloud-agent history\` on the host shows it. Roll the version out again or resolve this incident to accept it.`,
       reason: why,
       actor: ACTOR,
       details: { rolled_out_checksum: rolledOut, running_checksum: running, installed_checksum: installed },

@@ -40,6 +40,9 @@ export async function planWarnings(
   const shares = upgrade.fork === undefined ? view.shares : [];
   return [
     ...(view.downgrades ?? []).map(({ message }) => message),
+    ...(view.known_as
+      ? [`Nodes have run this very file as ${view.known_as.join(', ')}. Check that it is ${view.target_version}.`]
+      : []),
     ...prepared.calendarWarnings,
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),

@@ -20,6 +20,7 @@ import { checkpointWarnings } from './checkpoint-warnings.ts';
 import { configDiffs } from './config-diffs.ts';
 import { checkHosts } from './hosts/check-hosts.ts';
 import { withHostDiffs } from './hosts/host-diffs.ts';
+import { knownAs } from './known-as.ts';
 import { pastUpgrades } from './past-upgrades.ts';
 import { planSchedule } from './plan-schedule.ts';
 import { planShares } from './plan-shares.ts';
@@ -78,6 +79,7 @@ export async function planView(
   ]);
   const running = sourcesOf(eligible).flatMap(({ version }) => version ?? []);
   const downgrades = await findDowngrades(db, sources.files, { ...request, ...upgrade }, running);
+  const otherNames = await knownAs(db, sources.files.chains, prepared.draft);
   const view = {
     chain_profile_id: request.chain_profile_id,
     binary_name: upgrade.binary_name,
@@ -103,6 +105,7 @@ export async function planView(
     ),
     sources: sourcesOf(eligible),
     ...(downgrades.length > 0 && { downgrades }),
+    ...(otherNames.length > 0 && { known_as: otherNames }),
     failures_allowed: failuresAllowed(request, eligible.length),
     violations: [...violations],
   };

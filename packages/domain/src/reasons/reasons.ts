@@ -90,8 +90,7 @@ export const REASONS = {
   },
   failed_this_version: {
     severity: 'warning',
-    sentence:
-      'Its upgrade to {version} failed at {at} in rollout {rollout}. Only a rollout that retries failed nodes includes it again.',
+    sentence: 'Its upgrade to {version} failed at {at} in rollout {rollout}. To include it again, add --retry-failed.',
   },
   source_version_mismatch: {
     severity: 'warning',
