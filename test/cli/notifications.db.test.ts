@@ -106,3 +106,23 @@ it('shows the status of channels without revealing URLs or secrets', async () =>
   expect(answers).not.toContain('hidden-in-the-address');
   expect(answers).not.toContain(SECRET);
 });
+
+it('no table holds the API key, or the secret or URL of a channel', async () => {
+  const { db } = api.database;
+  const tables = await db.introspection.getTables();
+  const rows = await Promise.all(
+    tables.map(({ name }) =>
+      db
+        .selectFrom(name as 'events')
+        .selectAll()
+        .execute(),
+    ),
+  );
+  const stored = JSON.stringify(rows, (_, value) => {
+    if (typeof value === 'bigint') return String(value);
+    return value?.type === 'Buffer' ? Buffer.from(value.data).toString() : value;
+  });
+  const [keyId = '', keySecret = ''] = api.key.replace('hc_', '').split('.');
+  for (const visible of [keyId, '"bot"']) expect(stored).toContain(visible);
+  for (const secret of [keySecret, SECRET, 'hidden-in-the-address']) expect(stored).not.toContain(secret);
+});

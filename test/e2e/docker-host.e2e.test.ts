@@ -9,6 +9,7 @@ import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { until, untilOrExplain } from '@hoodcloud/testkit/until';
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Tutorial } from '../documents/tutorial.ts';
 import { manifestFor, writeChain, writeManifest } from './stack/chain-folder.ts';
 import { ControlPlane } from './stack/control-plane.ts';
 import { bundlePrograms, type Programs } from './stack/programs.ts';
@@ -153,8 +154,10 @@ describe.skipIf(!dockerAvailable())('a node in a container, upgraded by hoodctl'
   async function upgradeTo(release: ImageRelease): Promise<RolloutDetail> {
     const wanted = { version: release.version, checksum: release.checksum, content: Buffer.alloc(0) };
     const upgradeId = writeManifest(plane.configDir, manifestFor(CHAIN, wanted, release.reference));
-    const words = ['--chain', CHAIN, '--type', NODE_TYPE, '--upgrade', upgradeId, '--strategy', 'rolling', '--start'];
-    return plane.hoodctl.asks<RolloutDetail>('rollout', 'create', ...words);
+    const names = { dockerchain: CHAIN, validator: NODE_TYPE, 'v0.38.21': upgradeId, ' --watch': '' };
+    return plane.hoodctl.asks<RolloutDetail>(
+      ...new Tutorial('first-rollout-docker').arguments('rollout create', names),
+    );
   }
 
   const rollout = (id: string) => plane.hoodctl.get<RolloutDetail>(`/rollouts/${id}`);

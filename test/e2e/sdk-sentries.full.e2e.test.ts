@@ -10,6 +10,7 @@ import { binaryInfo, softwareUpgrade } from '@hoodcloud/testkit/chains/sdk-propo
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Tutorial } from '../documents/tutorial.ts';
 import type { FleetNode } from './cometbft-fleet.ts';
 import { ForkRollout } from './sdk-chain/fork-rollout.ts';
 import { CHAIN, type SdkFleet, startSdkFleet } from './sdk-chain/sdk-fleet.ts';
@@ -18,6 +19,7 @@ import { ROLES } from './stack/control-plane.ts';
 const MINUTE = 60_000;
 const BLOCKS_AHEAD = 12;
 const OTHERS = ['x', 'y', 'z'];
+const tutorial = new Tutorial('hard-fork-night');
 
 /** The other operators hold three quarters of the stake, and our validator reaches them only through its sentries. */
 const LAYOUT = [
@@ -37,7 +39,7 @@ describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC 
     const profile = { node_types: ['validator', 'sentry', 'rpc'], watch: { governance: { poll_seconds: 1 } } };
     fleet = await startSdkFleet('sen', profile, LAYOUT);
     const file = join(fleet.plane.configDir, '..', 'policy.yaml');
-    await writeFile(file, `kind: automatic_upgrade\nname: forks\nspec: { scope: { chains: [${CHAIN}] }, forks: {} }\n`);
+    await writeFile(file, tutorial.file('automatic_upgrade', { 'cosmoshub-4': CHAIN }));
     await fleet.plane.hoodctl.does('apply', '-f', file);
   }, 20 * MINUTE);
   afterAll(() => fleet?.dispose());
@@ -107,10 +109,22 @@ describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC 
   it('cross a fork that names no binary, after one command with a file', async () => {
     const { v4 } = await ensureSdkReleases(['v4']);
     const height = await pass('v4', 'Build it yourself.');
-    await fleet.plane.hoodctl.does('upgrade', CHAIN, 'v4', '--file', v4.path, '--yes', '--no-watch');
+    const names = { 'cosmoshub-4': CHAIN, 'v21.0.0': 'v4', v21: 'v4', './build/gaiad': v4.path };
+    const type = (part: string, ...more: string[]) =>
+      fleet.plane.hoodctl.does(...tutorial.arguments(part, names), ...more);
+    expect(await type('node list')).toContain('sen-val');
+    expect(await type('upcoming')).toContain('v4');
+    expect(await type('upcoming show')).toContain(String(height));
+    await type('--file', '--yes');
     const rollout = await armed(v4, height);
+    expect(await type('rollout status latest')).toMatch(/armed/i);
+    await until('the calendar to show every node ready', () => type('--check'));
+    expect(await type('rollout list')).toContain('v4');
     await cross('v4', v4, height);
     await expectDone('v4', rollout);
+    const { id } = await fleet.plane.hoodctl.latestRollout();
+    expect(await fleet.plane.hoodctl.does(...tutorial.arguments('status ID', { ID: id }))).toMatch(/completed/i);
+    expect(await type('incident list')).not.toContain('sen-');
   });
 
   it('cross a fork with an uploaded file while the control plane is down', async () => {

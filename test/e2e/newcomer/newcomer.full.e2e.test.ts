@@ -7,12 +7,19 @@ import { litecoinCli } from '@hoodcloud/testkit/chains/litecoin-host';
 import { createLab, hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until, untilOrExplain } from '@hoodcloud/testkit/until';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { Tutorial } from '../../documents/tutorial.ts';
 import { packTarball } from '../../package/installed-package.ts';
 import { BUILDER_KEY, NewcomerLab } from './newcomer-lab.ts';
 import { LITECOIN_VERSION } from './published-releases.ts';
 import { runForkd, runGeth, runLitecoind } from './running-nodes.ts';
 
 const TIMEOUT_MS = 1_800_000;
+
+const tutorial = new Tutorial('first-rollout-systemd');
+const AS_ROOT = { 'sudo ': '' };
+const TARBALL = '/opt/hoodcloud-rollout.tgz';
+const withPreset = (release: string) =>
+  tutorial.command('upgrade ethereum-hoodi', { 'ethereum-hoodi v1.17.1': release });
 
 describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed package", () => {
   it(
@@ -23,7 +30,7 @@ describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed packag
       const [lab, tarball] = await Promise.all([NewcomerLab.open(machines), packTarball(machines.dir)]);
       onTestFinished(() => lab.releases.close());
       const { operator, hosts } = lab;
-      await operator.writeFile('/opt/hoodcloud-rollout.tgz', await readFile(tarball));
+      await operator.writeFile(TARBALL, await readFile(tarball));
       const [validator] = await Promise.all([
         runForkd(hosts.cosmos),
         runGeth(hosts.ethereum),
@@ -40,15 +47,15 @@ describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed packag
       const nodes = async (): Promise<NodeView[]> =>
         JSON.parse(await operator.must('hoodctl', 'node', 'list', '--output', 'json'));
 
-      await lab.type(operator, 'npm install --global /opt/hoodcloud-rollout.tgz');
-      const installed = await lab.type(operator, 'hoodcloud server install --hosts 3');
+      await lab.type(operator, tutorial.command('npm install', { ...AS_ROOT, './$(npm pack --silent)': TARBALL }));
+      const installed = await lab.type(operator, tutorial.command('server install', AS_ROOT));
       const [, line = ''] = /It contains a secret\.\n\n(.+)/.exec(installed) ?? [];
       await Promise.all(Object.values(hosts).map((host) => lab.type(host, line)));
-      const forkd = 'hoodctl upgrade forkd-1 v2 --github example/forkd --yes';
+      const forkd = `${tutorial.command('--github', { mychain: 'forkd', 'v2.0.0': 'v2' })} --yes`;
       expect(await lab.type(operator, forkd)).toMatch(/^Completed/m);
       await Promise.all([
-        lab.type(operator, `hoodctl upgrade ethereum-dev v1.17.10 --key ${BUILDER_KEY} --yes`),
-        lab.type(operator, `hoodctl upgrade litecoin-regtest v${LITECOIN_VERSION} --yes`),
+        lab.type(operator, `${withPreset('ethereum-dev v1.17.10')} --key ${BUILDER_KEY} --yes`),
+        lab.type(operator, `${withPreset(`litecoin-regtest v${LITECOIN_VERSION}`)} --yes`),
       ]);
       process.stdout.write(lab.transcript.join('\n'));
       expect(lab.transcript).toHaveLength(8);
@@ -64,6 +71,10 @@ describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed packag
         (await nodes()).filter(({ display_state }) => display_state === 'healthy').length === 3;
       await untilOrExplain('three healthy nodes', healthy, nodes);
       expect(await lab.type(operator, forkd)).toContain('Nothing to do');
+
+      await lab.type(hosts.litecoin, tutorial.command('rollback --dry-run'));
+      await lab.type(hosts.litecoin, tutorial.command('rollback --yes'));
+      expect(await hosts.litecoin.sh('tail -c 2 /proc/$(cat /run/litecoind/pid)/exe')).toBe('v1');
     },
     TIMEOUT_MS,
   );
