@@ -100,8 +100,8 @@ export const MUTANTS = [
     name: 'stop-kills',
     guarantee: 'Stopping a node never sends SIGKILL.',
     file: `${AGENT}/runtime/process/supervisor.ts`,
-    find: 'process.kill(pid, spec.stopSignal);',
-    replace: "process.kill(pid, 'SIGKILL');",
+    find: 'sendSignal(pid, spec.stopSignal);',
+    replace: "sendSignal(pid, 'SIGKILL');",
     test: `${AGENT}/runtime/process/process-adapter.test.ts`,
   },
   {

@@ -1,5 +1,4 @@
 import { isSea } from 'node:sea';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
@@ -7,6 +6,7 @@ import { hostLabel, nodeName, nodesOf } from '../config/host-nodes.ts';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { hashFile } from '../host/file-hash.ts';
 import { lockProcess } from '../host/process-lock.ts';
+import { pause } from '../host/timers.ts';
 import { HostWatch } from '../host-changes/host-watch.ts';
 import { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import { Handovers } from '../self-upgrade/handover.ts';
@@ -73,7 +73,7 @@ async function whenReady(
       if (message !== logged) log.error({ reason: message }, 'a node cannot be served yet; trying again');
       logged = message;
     }
-    await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined); // only the signal ends it early
+    await pause(RETRY_MS, signal);
   }
   return null;
 }

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { CheckpointMethod } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { removeDurably, renameDurably, replaceFile, syncFolder } from '../host/atomic-file.ts';
 import { namesInFolder, readTextIfThere } from '../host/read-if-there.ts';
+import { parseJson } from '../host/record-file.ts';
 import { lstatIfThere } from './pinned-directory.ts';
 import type { Scope } from './scope.ts';
 
@@ -97,11 +98,7 @@ export class CheckpointRecords {
     const path = join(this.#directory, name);
     const [stats, text] = [lstatIfThere(path), await readTextIfThere(path)];
     if (state === undefined || stats === undefined || text === null) return null;
-    try {
-      return { ...(JSON.parse(text) as CheckpointFacts), state, changedAtMs: stats.ctimeMs };
-    } catch (error) {
-      if (error instanceof SyntaxError) return null;
-      throw error;
-    }
+    const facts = parseJson<CheckpointFacts>(text);
+    return facts && { ...facts, state, changedAtMs: stats.ctimeMs };
   }
 }

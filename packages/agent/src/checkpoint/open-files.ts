@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { errnoOf } from '../errors/agent-error.ts';
-import { readProcess } from '../host/process-table.ts';
+import { orNullOn } from '../errors/agent-error.ts';
+import { GONE_OR_FOREIGN, readProcess } from '../host/process-table.ts';
 import { hasLiveName, type Scope } from './scope.ts';
 import { forEachFile, type Survey } from './survey.ts';
 
@@ -80,10 +80,5 @@ function isSame(one: Stats, other: Stats | null): boolean {
 
 /** The process has exited or closed the file, or the agent may not inspect it. */
 function unlessGone<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '')) return null;
-    throw error;
-  }
+  return orNullOn(GONE_OR_FOREIGN, read);
 }

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import { removeDurably, replaceFile } from '../host/atomic-file.ts';
+import { ownIds, removeDurably, replaceFile } from '../host/atomic-file.ts';
 import { HostError } from '../host/host-error.ts';
 import { makeListable } from '../host/listable-directory.ts';
 import { namesInFolder, readTextIfThere } from '../host/read-if-there.ts';
@@ -40,7 +40,7 @@ export class JournalFile<Content extends Journal> {
   async write(backupDir: string, journal: Content): Promise<void> {
     const encoded = (content: Buffer | null) => content && { base64: content.toString('base64') };
     const changes = journal.changes.map((one) => ({ ...one, before: encoded(one.before), after: encoded(one.after) }));
-    const attributes = { mode: 0o600, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+    const attributes = { mode: 0o600, ...ownIds() };
     await makeListable(backupDir);
     await replaceFile(join(backupDir, this.#name), `${JSON.stringify({ ...journal, changes })}\n`, attributes);
   }

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { type Client, type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
@@ -20,6 +19,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import type { Logger } from 'pino';
+import { pause } from '../host/timers.ts';
 import { plainReason } from './gateway-channel.ts';
 import { reconnectDelayMs } from './reconnect-delay.ts';
 
@@ -82,7 +82,7 @@ export class GatewayClient {
       failures = welcomed ? 0 : failures + 1;
       const delayMs = Math.round(reconnectDelayMs(failures, this.#windowMs, random()));
       log.warn({ reason, failures, delayMs }, 'not connected to the gateway; trying again');
-      await sleep(delayMs, undefined, { signal }).catch(() => undefined); // only the signal ends it early
+      await pause(delayMs, signal);
     }
   }
 

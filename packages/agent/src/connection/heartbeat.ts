@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampNow } from '@bufbuild/protobuf/wkt';
 import type { ComponentReportSchema, HeartbeatSchema, Welcome } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
-import { untilTick } from '../host/timers.ts';
+import { pause, untilTick } from '../host/timers.ts';
 import { type ProbeRequest, type ReportedComponent, reportOn, reportOnTrouble } from './component-report.ts';
 
 /** Used when the gateway gives none. */
@@ -88,7 +87,7 @@ export class Heartbeat {
         else hurry.abort();
       };
       let exits = setTimeout(poll, untilTick(EXIT_POLL_MS));
-      await sleep(rest, undefined, { signal: hurry.signal }).catch(() => undefined); // only the signal ends it early
+      await pause(rest, hurry.signal);
       clearTimeout(exits);
     }
   }

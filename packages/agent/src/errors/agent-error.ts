@@ -15,18 +15,30 @@ export class AgentError extends Error {
 /** The code and message of any thrown value; `internal_error` if it has no code. */
 export function describeError(error: unknown): { code: string; message: string } {
   if (error instanceof AgentError) return { code: error.code, message: error.message };
-  if (error instanceof Error) return { code: systemErrorCode(error) ?? 'internal_error', message: error.message };
+  if (error instanceof Error)
+    return { code: errnoOf(error)?.toLowerCase() ?? 'internal_error', message: error.message };
   return { code: 'internal_error', message: String(error) };
-}
-
-/** The lower-case name of a system error such as `ENOENT`; null for other errors. */
-function systemErrorCode(error: Error): string | null {
-  const code = errnoOf(error);
-  return code === null ? null : code.toLowerCase();
 }
 
 /** The `errno` name of a failed system call (`ENOENT`), null when the error is of another kind. */
 export function errnoOf(error: unknown): string | null {
   if (!(error instanceof Error) || !('code' in error) || !('syscall' in error)) return null;
   return typeof error.code === 'string' ? error.code : null;
+}
+
+/** For `catch`: a system error with one of these codes becomes null, and any other error is thrown again. */
+export function nullOn(...codes: readonly string[]): (error: unknown) => null {
+  return (error) => {
+    if (codes.includes(errnoOf(error) ?? '')) return null;
+    throw error;
+  };
+}
+
+/** `nullOn` for a synchronous call. */
+export function orNullOn<T>(codes: readonly string[], call: () => T): T | null {
+  try {
+    return call();
+  } catch (error) {
+    return nullOn(...codes)(error);
+  }
 }

@@ -1,10 +1,11 @@
 import { fstatSync, realpathSync, statSync } from 'node:fs';
-import { type FileHandle, lstat, open, rename, rm, rmdir } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf } from '../errors/agent-error.ts';
+import { errnoOf, nullOn, orNullOn } from '../errors/agent-error.ts';
 import { isDiskFull } from './disk-trouble.ts';
 import { copyAttributes } from './extended-attributes.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
+import { linkTextOf } from './read-if-there.ts';
 import { takeSpare } from './reserve-access.ts';
 
 /** The attributes that a replaced file keeps. `mtimeMs` is set only when a backup is restored. */
@@ -77,13 +78,8 @@ async function openNew(temp: string): Promise<FileHandle> {
 
 /** Owner, group, permission bits and time of a file; null when it isn't there. */
 export async function attributesOf(path: string): Promise<Required<FileAttributes> | null> {
-  try {
-    const { mode, uid, gid, mtimeMs } = statSync(path);
-    return { mode: mode & 0o7777, uid, gid, mtimeMs };
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return null;
-    throw error;
-  }
+  const stats = orNullOn(['ENOENT'], () => statSync(path));
+  return stats && { mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid, mtimeMs: stats.mtimeMs };
 }
 
 /** Sets the owner first, because changing it clears the setuid bits, then the mode and times. */
@@ -114,21 +110,12 @@ export async function removeDurably(path: string): Promise<void> {
 
 /** Removes a directory if it exists and is empty. */
 export async function removeFolderIfEmpty(folder: string): Promise<void> {
-  try {
-    await rmdir(folder);
-  } catch (error) {
-    if (!['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(errnoOf(error) ?? '')) throw error;
-  }
+  await rmdir(folder).catch(nullOn('ENOTEMPTY', 'EEXIST', 'ENOENT'));
 }
 
 /** Flushes a directory's entries to disk. */
 export async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await withFile(open(folder, 'r'), (handle) => handle.sync());
 }
 
 /** The temporary path for replacing `path`. The name is fixed, so that a crash's leftover is found and removed. */
@@ -138,24 +125,18 @@ export function tempBeside(path: string): string {
 
 /** Resolves symlinks. A path that doesn't exist yet is returned unchanged. */
 export async function followLinks(path: string): Promise<string> {
-  try {
-    return realpathSync.native(path);
-  } catch (error) {
-    if (errnoOf(error) !== 'ENOENT') throw error;
-    if (await isLink(path)) {
-      throw new HostError('dangling_link', `${path} is a dangling symlink: fix or remove it`, {
-        cause: error,
-      });
-    }
-    return path;
-  }
+  const target = orNullOn(['ENOENT'], () => realpathSync.native(path));
+  if (target !== null || (await linkTextOf(path)) === null) return target ?? path;
+  throw new HostError('dangling_link', `${path} is a dangling symlink: fix or remove it`);
 }
 
-async function isLink(path: string): Promise<boolean> {
-  try {
-    return (await lstat(path)).isSymbolicLink();
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return false;
-    throw error;
-  }
+/** Closes the file however `work` ends. */
+export async function withFile<T>(opening: Promise<FileHandle>, work: (file: FileHandle) => Promise<T>): Promise<T> {
+  const file = await opening;
+  return work(file).finally(() => file.close());
+}
+
+/** The agent's own user and group. */
+export function ownIds(): { uid: number; gid: number } {
+  return { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
 }

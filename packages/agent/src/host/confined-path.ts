@@ -1,9 +1,10 @@
 import { realpath } from 'node:fs/promises';
 import { dirname, isAbsolute, normalize, sep } from 'node:path';
 import { keyFileKind } from '@hoodcloud/domain/node/key-files';
-import { errnoOf } from '../errors/agent-error.ts';
+import { nullOn } from '../errors/agent-error.ts';
 import { followLinks } from './atomic-file.ts';
 import { HostError } from './host-error.ts';
+import { isWithin } from './resolve-links.ts';
 
 /**
  * Checks that an upgrade may write a config path, and returns the real file behind it.
@@ -17,8 +18,9 @@ export async function confinePath(path: string, roots: readonly string[]): Promi
   refuseByName(path);
   const target = await followLinks(path);
   refuseByName(target);
-  const folder = await realFolder(path, target);
-  for (const root of roots) if (isInside(folder, await realRoot(root))) return target;
+  const folder = await realpath(dirname(target)).catch(nullOn('ENOENT'));
+  if (folder === null) throw refused(path, `its directory ${dirname(path)} doesn't exist`);
+  for (const root of roots) if (isWithin((await realpath(root).catch(nullOn('ENOENT'))) ?? root, folder)) return target;
   const allowed = roots.length > 0 ? roots.join(', ') : 'none';
   throw refused(path, `it resolves to a path outside the config_roots of the agent's configuration (${allowed})`);
 }
@@ -35,28 +37,6 @@ export function isDatabase(path: string): boolean {
 
 function refuseByName(path: string): void {
   if (isKeyOrState(path)) throw refused(path, 'keys, signing states and databases are never touched by an upgrade');
-}
-
-async function realFolder(path: string, target: string): Promise<string> {
-  try {
-    return await realpath(dirname(target));
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') throw refused(path, `its directory ${dirname(path)} doesn't exist`);
-    throw error;
-  }
-}
-
-async function realRoot(root: string): Promise<string> {
-  try {
-    return await realpath(root);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return root;
-    throw error;
-  }
-}
-
-function isInside(folder: string, root: string): boolean {
-  return folder === root || folder.startsWith(root.endsWith(sep) ? root : root + sep);
 }
 
 function refused(path: string, why: string): HostError {

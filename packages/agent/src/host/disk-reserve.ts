@@ -3,13 +3,14 @@ import { closeSync, fstatSync, linkSync, lstatSync, openSync, readFileSync, writ
 import { mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errnoOf } from '../errors/agent-error.ts';
-import { replaceFile, syncFolder } from './atomic-file.ts';
+import { replaceFile, syncFolder, withFile } from './atomic-file.ts';
 import { areWritable } from './disk-trouble.ts';
 import { checksumOf } from './file-hash.ts';
 import { nearestExisting } from './free-space.ts';
 import { explainingHostErrors } from './host-error.ts';
 import { lostProtection, makeListable } from './listable-directory.ts';
-import { namesInFolder, readTextIfThere } from './read-if-there.ts';
+import { namesInFolder } from './read-if-there.ts';
+import { readJson } from './record-file.ts';
 import { keptName, spareName, withReserveIn } from './reserve-access.ts';
 
 const LEDGER = 'reserve.json';
@@ -97,11 +98,7 @@ export class DiskReserve {
 
   /** A damaged ledger must not stop a rollback, which usually needs no reserve. */
   async #ledger(): Promise<Ledger | null> {
-    try {
-      return JSON.parse((await readTextIfThere(join(this.#home, LEDGER))) ?? 'null') as Ledger | null;
-    } catch {
-      return null;
-    }
+    return readJson<Ledger>(join(this.#home, LEDGER)).catch(() => null);
   }
 }
 
@@ -149,14 +146,11 @@ export class ReserveBuilder {
     const next = () => join(directory, `ballast-${++this.#serial}`);
     for (let made = 1; made < inodes; made += 1) writeFileSync(next(), '', { mode: 0o600 });
     const chunk = randomBytes(Math.min(bytes, CHUNK_BYTES));
-    const file = await open(next(), 'w', 0o600);
-    try {
+    await withFile(open(next(), 'w', 0o600), async (file) => {
       for (let left = bytes; left > 0; left -= chunk.length) await file.writeFile(chunk.subarray(0, left));
       // Otherwise the kernel may write it during the downtime, and delay the fsyncs there.
       if (bytes > CHUNK_BYTES) await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
   }
 
   /** @param holdsLinks the files of `wanted` get hard links there, which must not be easier to reach than they are */

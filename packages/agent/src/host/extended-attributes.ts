@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process';
 import { basename, dirname } from 'node:path';
+import { errnoOf } from '../errors/agent-error.ts';
 import { checksumOf } from './file-hash.ts';
 import { HostError } from './host-error.ts';
-import { type Called, callProgram, plainEnvironment } from './program-call.ts';
+import { callProgram, plainEnvironment } from './program-call.ts';
 
 const TIMEOUT_MS = 20_000;
 const BLOCK = 512;
@@ -25,7 +26,9 @@ export interface ExtendedAttributes {
  */
 export async function copyAttributes(from: string, to: string): Promise<void> {
   const args = ['--attributes-only', '--preserve=mode,ownership,xattr', '--', from, to];
-  const { code, stderr } = await callGnu('cp', args, 'coreutils');
+  const { code, stderr } = await callProgram('cp', args, AbortSignal.timeout(TIMEOUT_MS)).catch((error) => {
+    throw errnoOf(error) === 'ENOENT' ? notGnu('cp', 'coreutils') : error;
+  });
   if (code === 0) return;
   if (/unrecognized option/.test(stderr)) throw notGnu('cp', 'coreutils');
   throw unsupported(`owner, mode and extended attributes of ${from} can't be copied to ${to}: ${firstLine(stderr)}`);
@@ -72,7 +75,7 @@ function paxRecords(path: string): Promise<Map<string, string>> {
       archive = Buffer.concat([archive, chunk]);
       if (headerEnd(archive) !== null) tar.kill();
     });
-    tar.on('error', (error) => reject(isMissing(error) ? notGnu('tar', 'tar') : error));
+    tar.on('error', (error) => reject(errnoOf(error) === 'ENOENT' ? notGnu('tar', 'tar') : error));
     tar.on('close', () => {
       const end = headerEnd(archive);
       if (said === '' && end !== null) resolve(parsePax(archive.subarray(BLOCK, end)));
@@ -102,18 +105,6 @@ function parsePax(header: Buffer): Map<string, string> {
     at += length;
   }
   return records;
-}
-
-async function callGnu(program: string, args: readonly string[], packageName: string): Promise<Called> {
-  try {
-    return await callProgram(program, args, AbortSignal.timeout(TIMEOUT_MS));
-  } catch (error) {
-    throw isMissing(error) ? notGnu(program, packageName) : error;
-  }
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
 }
 
 function notGnu(program: string, packageName: string): HostError {

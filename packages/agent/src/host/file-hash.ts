@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { errnoOf } from '../errors/agent-error.ts';
+import { errnoOf, nullOn } from '../errors/agent-error.ts';
+import { withFile } from './atomic-file.ts';
 
 const CHUNK_BYTES = 1 << 20;
 /** Enough for several releases of thousands of files. An entry takes about 200 bytes. */
@@ -27,27 +28,19 @@ export async function feedFile(
 ): Promise<void> {
   // One buffer for all chunks: with a stream's new one for each, page faults cost more than the hash.
   const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
-  const file = await open(path);
-  try {
+  await withFile(open(path), async (file) => {
     for (;;) {
       signal?.throwIfAborted();
       const { bytesRead } = await file.read(buffer);
       if (bytesRead === 0) return;
       sink.update(buffer.subarray(0, bytesRead));
     }
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /** Like `hashFile`; null when there is no such file. */
 export async function hashFileIfThere(path: string): Promise<string | null> {
-  try {
-    return await hashFile(path);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return null;
-    throw error;
-  }
+  return hashFile(path).catch(nullOn('ENOENT'));
 }
 
 /**

@@ -1,6 +1,6 @@
 import { stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { errnoOf } from '../errors/agent-error.ts';
+import { nullOn } from '../errors/agent-error.ts';
 import { HostError } from './host-error.ts';
 
 /** Extra space to keep free, because a full disk stops the node. */
@@ -54,13 +54,8 @@ async function requireOn({ folder, bytes, files }: RoomNeeded): Promise<void> {
 
 /** The directory, or its nearest existing ancestor. */
 export async function nearestExisting(folder: string): Promise<string> {
-  try {
-    await stat(folder);
-    return folder;
-  } catch (error) {
-    if (errnoOf(error) !== 'ENOENT' || dirname(folder) === folder) throw error;
-    return nearestExisting(dirname(folder));
-  }
+  const exists = (await stat(folder).catch(nullOn('ENOENT'))) !== null;
+  return exists || dirname(folder) === folder ? folder : nearestExisting(dirname(folder));
 }
 
 function megabytes(bytes: number): string {

@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
+import { nullOn } from '../errors/agent-error.ts';
 
 /**
  * Takes an exclusive lock on a name. The lock is an abstract Unix socket, which the kernel releases when the process
@@ -8,30 +10,17 @@ import { connect, createServer, type Server } from 'node:net';
  * @returns null when another process holds it
  */
 export function lockProcess(name: string): Promise<Server | null> {
-  return new Promise((resolve, reject) => {
-    const server = createServer((socket) => socket.destroy());
-    server.unref();
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(null);
-      else reject(error);
-    });
-    server.listen(addressOf(name), () => resolve(server));
-  });
+  const server = createServer((socket) => socket.destroy()).unref();
+  server.on('error', () => undefined); // a failed accept does not affect the lock
+  return once(server.listen(addressOf(name)), 'listening').then(() => server, nullOn('EADDRINUSE'));
 }
 
 /** Whether a process holds the lock. It does not take the lock, so it cannot block an agent that is starting. */
-export function isProcessLocked(name: string): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const socket = connect(addressOf(name));
-    socket.once('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ECONNREFUSED') resolve(false);
-      else reject(error);
-    });
-  });
+export async function isProcessLocked(name: string): Promise<boolean> {
+  const socket = connect(addressOf(name));
+  const connected = await once(socket, 'connect').catch(nullOn('ECONNREFUSED'));
+  socket.destroy();
+  return connected !== null;
 }
 
 function addressOf(name: string): string {

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { errnoOf } from '../errors/agent-error.ts';
+import { orNullOn } from '../errors/agent-error.ts';
 
 /** Identifies a process uniquely: a pid can be reused, but not with the same start time. */
 export interface ProcessIdentity {
@@ -16,6 +16,10 @@ export interface ProcessEntry extends ProcessIdentity {
 
 /** Ticks of /proc/<pid>/stat in a second (USER_HZ: 100 on every Linux platform that Node runs on). */
 const TICKS_PER_SECOND = 100;
+/** How a read in /proc fails when the process has exited. */
+const GONE = ['ENOENT', 'ESRCH'];
+/** Also when it belongs to a user whose processes the agent may not inspect. */
+export const GONE_OR_FOREIGN = [...GONE, 'EACCES', 'EPERM'];
 
 /**
  * Reads a process from /proc; null if there is none. The read is synchronous, because the kernel answers from memory
@@ -53,12 +57,7 @@ export function commandLineOf(pid: number): string | null {
 
 /** Path that the process was started from, even when another file has that name by now; null when it has gone. */
 export async function executableOf(pid: number): Promise<string | null> {
-  try {
-    return readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '');
-  } catch (error) {
-    if (isGone(error)) return null;
-    throw error;
-  }
+  return orNullOn(GONE, () => readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, ''));
 }
 
 /** Milliseconds that a process has been running. */
@@ -86,15 +85,10 @@ export async function residentBytes(pid: number): Promise<number | null> {
 }
 
 function childrenOf(pid: number): number[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`)
-      .slice(0, THREADS_SEARCHED)
-      .flatMap((thread) => readProcFile(`/proc/${pid}/task/${thread}/children`)?.match(/\d+/g) ?? [])
-      .map(Number);
-  } catch (error) {
-    if (isGone(error)) return [];
-    throw error;
-  }
+  return (orNullOn(GONE, () => readdirSync(`/proc/${pid}/task`)) ?? [])
+    .slice(0, THREADS_SEARCHED)
+    .flatMap((thread) => readProcFile(`/proc/${pid}/task/${thread}/children`)?.match(/\d+/g) ?? [])
+    .map(Number);
 }
 
 /** Changes with every boot of the host. */
@@ -103,15 +97,19 @@ export async function bootId(): Promise<string> {
 }
 
 function readProcFile(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    if (isGone(error)) return null;
-    throw error;
-  }
+  return orNullOn(GONE, () => readFileSync(path, 'utf8'));
 }
 
-/** A process may exit between two reads. */
-function isGone(error: unknown): boolean {
-  return errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ESRCH';
+export function allPids(): number[] {
+  return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? Number(name) : []));
+}
+
+export async function stillAlive(processes: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
+  const alive = await Promise.all(processes.map(isAlive));
+  return processes.filter((_, index) => alive[index]);
+}
+
+/** It is no error if the process has just exited. A negative pid names a process group. */
+export function sendSignal(pid: number, signal: NodeJS.Signals | number): void {
+  orNullOn(['ESRCH'], () => process.kill(pid, signal));
 }

@@ -1,7 +1,10 @@
-import { createReadStream } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { createReadStream, type Stats } from 'node:fs';
+import { readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { readAtMost } from '@hoodcloud/contracts/common/read-input-file';
-import { errnoOf } from '../errors/agent-error.ts';
+import { nullOn } from '../errors/agent-error.ts';
+
+/** ENOTDIR: a parent in the path is a file. */
+export const NOT_THERE = ['ENOENT', 'ENOTDIR'];
 
 /** A file's text; null if it doesn't exist. @throws the system error if it exists but can't be read */
 export async function readTextIfThere(path: string): Promise<string | null> {
@@ -10,25 +13,25 @@ export async function readTextIfThere(path: string): Promise<string | null> {
 
 /** Like `readTextIfThere`, without decoding. Of a file over `maxBytes`, only enough is read to show that. */
 export async function readBytesIfThere(path: string, maxBytes?: number): Promise<Buffer | null> {
-  try {
-    return await (maxBytes === undefined ? readFile(path) : readAtMost(createReadStream(path), maxBytes));
-  } catch (error) {
-    if (isNothingThere(error)) return null;
-    throw error;
-  }
+  const read = maxBytes === undefined ? readFile(path) : readAtMost(createReadStream(path), maxBytes);
+  return read.catch(nullOn(...NOT_THERE));
 }
 
 /** The names in a directory; empty if it doesn't exist. @throws the system error if it can't be read */
 export async function namesInFolder(folder: string): Promise<string[]> {
-  try {
-    return await readdir(folder);
-  } catch (error) {
-    if (isNothingThere(error)) return [];
-    throw error;
-  }
+  return (await readdir(folder).catch(nullOn(...NOT_THERE))) ?? [];
 }
 
-/** ENOTDIR means that a parent of the path is a file, so the path cannot exist either. */
-function isNothingThere(error: unknown): boolean {
-  return errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR';
+export function statIfThere(path: string): Promise<Stats | null> {
+  return stat(path).catch(nullOn(...NOT_THERE));
+}
+
+/** 0 if the file does not exist. */
+export async function sizeOf(path: string): Promise<number> {
+  return (await stat(path).catch(nullOn('ENOENT')))?.size ?? 0;
+}
+
+/** What a symlink points to, as it is written; null if the path is not a symlink. */
+export function linkTextOf(path: string): Promise<string | null> {
+  return readlink(path).catch(nullOn(...NOT_THERE, 'EINVAL'));
 }

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { sendSignal } from './process-table.ts';
 
 /** A binary and its arguments, run without a shell. */
 export interface CommandCall {
@@ -86,10 +87,5 @@ export function lastWords(output: string): string {
 }
 
 function endGroup({ pid }: ChildProcess): void {
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error; // it has already exited
-  }
+  if (pid !== undefined) sendSignal(-pid, 'SIGKILL');
 }

@@ -1,5 +1,4 @@
 import type { Server } from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { create } from '@bufbuild/protobuf';
 import {
   type MetricsWanted,
@@ -13,6 +12,7 @@ import type { AgentConfig } from '../config/agent-config.ts';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { isProcessLocked } from '../host/process-lock.ts';
 import { bootId } from '../host/process-table.ts';
+import { pause } from '../host/timers.ts';
 import { CATCH_UP_MS, type Rotation, type Waiting } from '../upgrade/attempt/draining.ts';
 import type { Component } from '../upgrade/executor/component.ts';
 import { CatchUp } from './catch-up.ts';
@@ -235,6 +235,6 @@ export class NodeRotation implements Rotation {
   }
 
   async #pause(signal: AbortSignal | undefined, atMostMs = POLL_MS): Promise<void> {
-    await sleep(Math.min(atMostMs, this.#time.pollMs), undefined, { signal }).catch(() => undefined); // only the signal ends it early
+    await pause(Math.min(atMostMs, this.#time.pollMs), signal);
   }
 }

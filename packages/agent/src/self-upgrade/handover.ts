@@ -10,6 +10,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { replaceFile, syncFolder } from '../host/atomic-file.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
+import { readJson, writeJson } from '../host/record-file.ts';
 import { selfUpgradeFolder } from './own-component.ts';
 
 /** A command to upgrade the agent itself, as it is passed to the upgrade process. */
@@ -57,7 +58,7 @@ export class Handovers {
   /** On the disk when it resolves. */
   async give({ command, ...rest }: Handover): Promise<void> {
     await rm(join(this.#folder, 'result.json'), { force: true });
-    await this.#write('order.json', { command: toJson(CommandSchema, command), ...rest });
+    await writeJson(join(this.#folder, 'order.json'), { command: toJson(CommandSchema, command), ...rest });
   }
 
   /** Null until the upgrade has finished. */
@@ -68,7 +69,7 @@ export class Handovers {
 
   /** On the disk when it resolves. */
   async answer(result: CommandResult): Promise<void> {
-    await this.#write('result.json', toJson(CommandResultSchema, result));
+    await writeJson(join(this.#folder, 'result.json'), toJson(CommandResultSchema, result));
   }
 
   /** Removes the request, the result and the copy of the agent. */
@@ -89,19 +90,12 @@ export class Handovers {
 
   async #read(name: string): Promise<JsonValue | null> {
     const path = join(this.#folder, name);
-    const text = await readTextIfThere(path);
-    if (text === null) return null;
     try {
-      return JSON.parse(text);
+      return await readJson<JsonValue>(path);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
       await rename(path, `${path}.unreadable`); // disk corruption must not be fatal
       return null;
     }
-  }
-
-  async #write(name: string, content: JsonValue | object): Promise<void> {
-    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    await replaceFile(join(this.#folder, name), `${JSON.stringify(content)}\n`, { mode: 0o600, ...owner });
   }
 }

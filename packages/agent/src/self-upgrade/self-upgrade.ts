@@ -1,5 +1,4 @@
 import { isSea } from 'node:sea';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { create } from '@bufbuild/protobuf';
 import {
   type Command,
@@ -13,6 +12,7 @@ import { AGENT_BINARY_NAME, shippedAgentUrl } from '@hoodcloud/domain/release/ag
 import { phaseOfStep, UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Logger } from 'pino';
 import { AgentError, describeError } from '../errors/agent-error.ts';
+import { pause } from '../host/timers.ts';
 import { copyDurably } from '../runtime/backup/file-backup.ts';
 import type { Systemctl } from '../runtime/systemd/systemctl.ts';
 import type { ExecutionProgress } from '../upgrade/executor/executor.ts';
@@ -170,7 +170,7 @@ export class SelfUpgrade {
       } catch (error) {
         log.error({ err: error }, 'could not read the progress of the agent upgrade; trying again');
       }
-      await sleep(POLL_MS, undefined, { signal }).catch(() => undefined); // only the signal ends it early
+      await pause(POLL_MS, signal);
     }
   }
 

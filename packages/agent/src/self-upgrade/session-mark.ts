@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { replaceFile } from '../host/atomic-file.ts';
 import { bootId, readProcess } from '../host/process-table.ts';
-import { readTextIfThere } from '../host/read-if-there.ts';
+import { readJsonIfIntact } from '../host/record-file.ts';
 
 /** The agent process that most recently had a session. It shows that an upgraded agent has reconnected. */
 interface SessionMark {
@@ -23,16 +23,6 @@ export async function markSession(stateDir: string): Promise<void> {
 
 /** Whether this very process has had a session with the gateway. */
 export async function hadSession(stateDir: string, pid: number, startedAt: number): Promise<boolean> {
-  const mark = await read(stateDir);
+  const mark = await readJsonIfIntact<SessionMark>(pathIn(stateDir));
   return mark !== null && mark.pid === pid && mark.startedAt === startedAt && mark.bootId === (await bootId());
-}
-
-/** Null if there has never been a session, or if the file can't be parsed. */
-async function read(stateDir: string): Promise<SessionMark | null> {
-  try {
-    return JSON.parse((await readTextIfThere(pathIn(stateDir))) ?? 'null');
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
 }

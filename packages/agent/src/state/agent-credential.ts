@@ -1,8 +1,9 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { AgentError, errnoOf } from '../errors/agent-error.ts';
+import { AgentError, nullOn } from '../errors/agent-error.ts';
 import { removeDurably, replaceFile } from '../host/atomic-file.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
+import { parseJson, writeStateJson } from '../host/record-file.ts';
 
 const FORMER_NODE = 'former-node';
 
@@ -21,21 +22,16 @@ function pathIn(stateDir: string): string {
 /** Null when this host has not joined. */
 export async function loadCredential(stateDir: string): Promise<AgentCredential | null> {
   const path = pathIn(stateDir);
-  try {
-    const { nodeId, nodeName, credential } = JSON.parse(await readFile(path, 'utf8')) as Partial<AgentCredential>;
-    if (nodeId && credential) return { nodeId, nodeName: nodeName ?? '', credential };
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return null;
-    if (!(error instanceof SyntaxError)) throw error;
-  }
+  const text = await readFile(path, 'utf8').catch(nullOn('ENOENT'));
+  if (text === null) return null;
+  const { nodeId, nodeName, credential } = parseJson<Partial<AgentCredential>>(text) ?? {};
+  if (nodeId && credential) return { nodeId, nodeName: nodeName ?? '', credential };
   throw new AgentError('credential_unreadable', `${path} can't be parsed: remove it and join again with a new token`);
 }
 
 /** Writes the credential durably, readable only by the agent. The join token cannot be used a second time. */
 export async function storeCredential(stateDir: string, credential: AgentCredential): Promise<void> {
-  await mkdir(stateDir, { recursive: true, mode: 0o700 });
-  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-  await replaceFile(pathIn(stateDir), `${JSON.stringify(credential)}\n`, { mode: 0o600, ...owner });
+  await writeStateJson(pathIn(stateDir), credential);
 }
 
 /** The newest secret of the node that the agent started as. Becoming another node takes a restart. */

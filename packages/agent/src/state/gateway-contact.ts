@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
-import { errnoOf } from '../errors/agent-error.ts';
 import { replaceFile } from '../host/atomic-file.ts';
+import { readJsonIfIntact } from '../host/record-file.ts';
 
 /** The state of the connection to the control plane, as the agent last recorded it. */
 export interface Contact {
@@ -19,13 +18,8 @@ const NAME = 'contact.json';
 
 /** Null if the agent never tried to connect, or if the file can't be parsed. Nothing depends on it. */
 export async function readContact(stateDir: string): Promise<Contact | null> {
-  try {
-    const contact = JSON.parse(await readFile(join(stateDir, NAME), 'utf8')) as Contact;
-    return typeof contact.connected === 'boolean' ? contact : null;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || error instanceof SyntaxError) return null;
-    throw error;
-  }
+  const contact = await readJsonIfIntact<Contact>(join(stateDir, NAME));
+  return typeof contact?.connected === 'boolean' ? contact : null;
 }
 
 /** Records the last contact with the control plane, for the local `status` and `doctor` commands. */

@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckpointUse } from '../checkpoint/checkpoints.ts';
-import { untilTick } from '../host/timers.ts';
+import { pause, untilTick } from '../host/timers.ts';
 import type { RunEnvironment } from './attempt/attempt-run.ts';
 import { mayRollBack } from './attempt/rollback-reserve.ts';
 import type { Component } from './executor/component.ts';
@@ -19,7 +18,7 @@ export async function expireCheckpoints(
     await sweepCheckpoints(environment, component).catch((error: unknown) =>
       environment.log.warn({ err: error, component: component.binaryName }, 'could not delete a checkpoint yet'),
     );
-    await sleep(untilTick(INTERVAL_MS), undefined, { signal, ref: false }).catch(() => undefined);
+    await pause(untilTick(INTERVAL_MS), signal, { ref: false });
   }
 }
 

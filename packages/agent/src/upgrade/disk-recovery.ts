@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { phaseOfStep } from '@hoodcloud/domain/state/upgrade-phase';
+import { pause } from '../host/timers.ts';
 import { type RunEnvironment, runAttempt } from './attempt/attempt-run.ts';
 import { hasStaleReserve, reserveOf } from './attempt/rollback-reserve.ts';
 import type { Component } from './executor/component.ts';
@@ -47,7 +47,7 @@ export class DiskRecovery {
     while (!signal.aborted) {
       this.#woken = new AbortController();
       await this.finish(signal);
-      await sleep(IDLE_MS, undefined, { signal: this.#woken.signal, ref: false }).catch(() => undefined);
+      await pause(IDLE_MS, this.#woken.signal, { ref: false });
     }
   }
 
@@ -70,7 +70,7 @@ export class DiskRecovery {
           'could not recover from a disk fault yet',
         );
       }
-      await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+      await pause(pauseMs, signal);
     }
   }
 

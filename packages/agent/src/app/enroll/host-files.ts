@@ -3,7 +3,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AgentConfig, parseAgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
-import { replaceFile } from '../../host/atomic-file.ts';
+import { ownIds, replaceFile } from '../../host/atomic-file.ts';
 import { isOwnComponent } from '../../self-upgrade/own-component.ts';
 
 /** The address in the example that the installers put in place. */
@@ -46,5 +46,5 @@ export function requireAgreement({ observe }: AgentConfig, wanted: Wanted): void
 /** Writes a file durably, with its directory. */
 export async function writeHostFile(path: string, content: string, mode: number): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o755 });
-  await replaceFile(path, content, { mode, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
+  await replaceFile(path, content, { mode, ...ownIds() });
 }

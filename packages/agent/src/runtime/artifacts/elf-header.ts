@@ -1,5 +1,6 @@
 import { access, constants, open } from 'node:fs/promises';
 import { errnoOf } from '../../errors/agent-error.ts';
+import { statIfThere } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 
 /** e_machine of the ELF specification by Node's name of the architecture. */
@@ -96,13 +97,7 @@ function isLittleEndian(header: Buffer): boolean {
 }
 
 async function isThere(path: string): Promise<boolean> {
-  try {
-    await access(path);
-    return true;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return false;
-    throw error;
-  }
+  return (await statIfThere(path)) !== null;
 }
 
 /** The kernel answers EACCES for X_OK on a `noexec` mount, for root too. */

@@ -1,9 +1,10 @@
 import { join } from 'node:path';
-import { attributesOf, type FileAttributes, removeDurably, replaceFile } from '../../host/atomic-file.ts';
+import { attributesOf, type FileAttributes, removeDurably } from '../../host/atomic-file.ts';
 import { type ExtendedAttributes, extendedAttributesOf } from '../../host/extended-attributes.ts';
 import { hashFileIfThere } from '../../host/file-hash.ts';
 import { HostError } from '../../host/host-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { parseJson, writePrivateFile } from '../../host/record-file.ts';
 
 /** `{data_dir}/.upgrade-backup/{attempt_id}/manifest.json`. It is written last, so it marks a complete backup. */
 export interface BackupManifest {
@@ -44,11 +45,7 @@ export const BACKUP_FILE_MODE = 0o600;
 
 /** Writes the manifest: the last step of a backup. */
 export async function writeBackupManifest(backupDir: string, manifest: BackupManifest): Promise<void> {
-  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-  await replaceFile(join(backupDir, NAME), `${JSON.stringify(manifest, null, 2)}\n`, {
-    mode: BACKUP_FILE_MODE,
-    ...owner,
-  });
+  await writePrivateFile(join(backupDir, NAME), `${JSON.stringify(manifest, null, 2)}\n`);
 }
 
 /** Makes a backup incomplete, durably. */
@@ -60,17 +57,12 @@ export function removeBackupManifest(backupDir: string): Promise<void> {
  * Reads a backup's manifest; null when there is none (the backup was never finished).
  * @throws HostError `backup_corrupt` if it can't be parsed
  */
-export async function readBackupManifest(backupDir: string): Promise<BackupManifest | null> {
-  const path = join(backupDir, NAME);
-  const text = await readTextIfThere(path);
-  if (text === null) return null;
-  try {
-    const manifest = JSON.parse(text) as BackupManifest;
-    if (manifest.format === 1 && Array.isArray(manifest.configs) && manifest.artifact !== undefined) return manifest;
-  } catch (error) {
-    throw corrupt(path, 'it is not JSON', error);
-  }
-  throw corrupt(path, 'it is not a backup manifest of format 1');
+export function readBackupManifest(backupDir: string): Promise<BackupManifest | null> {
+  return readBackupFile<BackupManifest>(
+    join(backupDir, NAME),
+    ({ format, configs, artifact }) => format === 1 && Array.isArray(configs) && artifact !== undefined,
+    (path) => corrupt(path, 'it is not JSON, or not a backup manifest of format 1'),
+  );
 }
 
 /**
@@ -114,10 +106,29 @@ export async function isBackupWhole(backupDir: string): Promise<boolean> {
   }
 }
 
-function corrupt(path: string, why: string, cause?: unknown): HostError {
-  return new HostError(
-    'backup_corrupt',
-    `the backup ${path} can't be trusted, so nothing is restored from it: ${why}`,
-    cause === undefined ? undefined : { cause },
-  );
+function corrupt(path: string, why: string): HostError {
+  return new HostError('backup_corrupt', `the backup ${path} can't be trusted, so nothing is restored from it: ${why}`);
+}
+
+/** For `catch`: skips a damaged backup, because another backup or the network may have the release. */
+export function unlessCorrupt(error: unknown): null {
+  if (error instanceof HostError && error.code === 'backup_corrupt') return null;
+  throw error;
+}
+
+export function damagedBackup(path: string): HostError {
+  return new HostError('backup_corrupt', `the backup ${path} is missing or damaged, so nothing is restored from it`);
+}
+
+/** A JSON record of a backup, or null if there is none. Throws `backup_corrupt` if it is damaged. */
+export async function readBackupFile<T>(
+  path: string,
+  isValid: (record: T) => boolean = () => true,
+  damaged: (path: string) => HostError = damagedBackup,
+): Promise<T | null> {
+  const text = await readTextIfThere(path);
+  if (text === null) return null;
+  const record = parseJson<T>(text);
+  if (record === null || !isValid(record)) throw damaged(path);
+  return record;
 }

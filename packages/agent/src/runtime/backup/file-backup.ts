@@ -1,16 +1,17 @@
 import { constants } from 'node:fs';
-import { copyFile, open, rm, stat } from 'node:fs/promises';
+import { copyFile, open, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
 import {
   applyAttributes,
   attributesOf,
   type FileAttributes,
   followLinks,
+  ownIds,
   removeDurably,
   renameDurably,
   syncFolder,
   tempBeside,
+  withFile,
 } from '../../host/atomic-file.ts';
 import { isDiskFull } from '../../host/disk-trouble.ts';
 import { copyAttributes, type ExtendedAttributes, extendedAttributesOf } from '../../host/extended-attributes.ts';
@@ -18,6 +19,7 @@ import { type FileHashes, hashFile, hashFileIfThere } from '../../host/file-hash
 import { type RoomNeeded, requireRoom } from '../../host/free-space.ts';
 import { explainingHostErrors, HostError } from '../../host/host-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
+import { sizeOf } from '../../host/read-if-there.ts';
 import { requireReplaceable } from '../../host/replaceable.ts';
 import { keptFor } from '../../host/reserve-access.ts';
 import { identifyRelease } from '../tree/inventory.ts';
@@ -28,6 +30,7 @@ import {
   type BackupManifest,
   checkThreeWay,
   readBackupManifest,
+  unlessCorrupt,
   writeBackupManifest,
 } from './backup-manifest.ts';
 import { makePrivately } from './private-copies.ts';
@@ -130,7 +133,7 @@ export async function requireBackup(backupDir: string): Promise<BackupManifest> 
 /** Path of the copy with this checksum in one of the backups, newest first; null when none has it. */
 export async function findInBackups(backupDirs: readonly string[], checksum: string): Promise<string | null> {
   for (const backupDir of backupDirs) {
-    const content = await artifactOfBackup(backupDir);
+    const content = (await readBackupManifest(backupDir).catch(unlessCorrupt))?.artifact?.content;
     if (content?.originalChecksum !== checksum) continue;
     const path = join(backupDir, content.copy);
     if ((await hashFileIfThere(path)) === checksum) return path;
@@ -149,13 +152,10 @@ export async function copyDurably(from: string, to: string, attributes: CopyAttr
   try {
     await copyFile(from, to, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
     if (attributes.allOf !== undefined) await copyAttributes(attributes.allOf, to);
-    const file = await open(to, 'r');
-    try {
+    await withFile(open(to, 'r'), async (file) => {
       await applyAttributes(file, attributes);
       await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
   } catch (error) {
     await rm(to, { force: true });
     throw error;
@@ -192,13 +192,10 @@ async function keepAttributes(
   const attributesCopy = join('attributes', copy);
   const holder = join(backupDir, attributesCopy);
   await rm(holder, { force: true });
-  const file = await open(holder, 'wx', 0o600);
-  try {
+  await withFile(open(holder, 'wx', 0o600), async (file) => {
     await copyAttributes(realPath, holder);
     await file.sync();
-  } finally {
-    await file.close();
-  }
+  });
   const extended = await extendedAttributesOf(realPath);
   await requireSameAttributes(realPath, holder, extended);
   return { attributesCopy, extended };
@@ -213,16 +210,6 @@ export async function requireSameAttributes(original: string, path: string, want
     'attributes_unsupported',
     `the extended attributes of ${original} (${has(wanted.names)}) can't be preserved in ${path} (${has(names)}): its file system or this host's security policy changes them`,
   );
-}
-
-/** An unreadable backup is skipped, because another backup or the network may have the artifact. */
-async function artifactOfBackup(backupDir: string): Promise<BackedUpContent | null> {
-  try {
-    return (await readBackupManifest(backupDir))?.artifact?.content ?? null;
-  } catch (error) {
-    if (error instanceof HostError && error.code === 'backup_corrupt') return null;
-    throw error;
-  }
 }
 
 async function isAsBefore(path: string, content: BackedUpContent): Promise<boolean> {
@@ -252,17 +239,4 @@ async function roomForNext(artifactPath: string): Promise<RoomNeeded> {
 async function totalSize(paths: readonly string[]): Promise<number> {
   const sizes = await Promise.all(paths.map(sizeOf));
   return sizes.reduce((sum, size) => sum + size, 0);
-}
-
-async function sizeOf(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return 0;
-    throw error;
-  }
-}
-
-function ownIds(): { uid: number; gid: number } {
-  return { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
 }

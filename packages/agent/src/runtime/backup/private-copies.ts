@@ -1,17 +1,17 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { chmod, lchown, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { renameDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
+import { ownIds, renameDurably, syncFolder } from '../../host/atomic-file.ts';
 import { copyAttributes } from '../../host/extended-attributes.ts';
 import { programType } from '../../host/file-type.ts';
-import { HostError } from '../../host/host-error.ts';
 import { LISTABLE, makeListable } from '../../host/listable-directory.ts';
-import { readTextIfThere } from '../../host/read-if-there.ts';
+import { writeJson } from '../../host/record-file.ts';
 import { lstatIfThere } from '../tree/tree-entry.ts';
-import { BACKUP_FILE_MODE } from './backup-manifest.ts';
+import { BACKUP_FILE_MODE, readBackupFile } from './backup-manifest.ts';
 
 /** The one directory of a backup that the node cannot list. It exists only while something is being copied. */
 export const UNFINISHED_COPY = 'copying';
+/** Copies of release 0.2.0 have no such record, because they have the owners and modes themselves. */
 const RECORD = 'owners.json';
 
 /** What a copy was before it became the agent's. */
@@ -47,7 +47,8 @@ export function ownersOf(copies: string): string {
 
 /** Makes a tree that anyone can list and only the agent can read or change, after recording how it was. Safe to repeat. */
 export async function takeOwnership(tree: string, owners: string): Promise<void> {
-  for (const { path } of (await readOriginals(owners)) ?? (await recordOriginals(tree, owners))) {
+  for (const { path } of (await readBackupFile<Original[]>(join(owners, RECORD))) ??
+    (await recordOriginals(tree, owners))) {
     const isDirectory = lstatIfThere(join(tree, path))?.isDirectory();
     await give(join(tree, path), process.getuid?.() ?? 0, isDirectory ? LISTABLE : BACKUP_FILE_MODE);
   }
@@ -56,7 +57,9 @@ export async function takeOwnership(tree: string, owners: string): Promise<void>
 /** Gives a copy of such a tree its owners and modes back. @throws HostError `backup_corrupt` */
 export async function returnOwnership(tree: string, owners: string): Promise<void> {
   // Directories come after their content, which their owner could otherwise exchange meanwhile.
-  for (const { path, uid, mode, holder } of ((await readOriginals(owners)) ?? []).toReversed()) {
+  for (const { path, uid, mode, holder } of (
+    (await readBackupFile<Original[]>(join(owners, RECORD))) ?? []
+  ).toReversed()) {
     const file = join(tree, path);
     if (holder !== undefined && lstatIfThere(file)?.isFile()) await copyAttributes(join(owners, holder), file);
     await give(file, uid, mode);
@@ -71,7 +74,7 @@ async function give(path: string, uid: number, mode: number): Promise<void> {
 }
 
 async function recordOriginals(tree: string, owners: string): Promise<Original[]> {
-  const own = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+  const own = ownIds();
   await makeListable(owners);
   const originals: Original[] = [];
   const paths = [''];
@@ -88,17 +91,7 @@ async function recordOriginals(tree: string, owners: string): Promise<Original[]
     }
     originals.push({ path, uid: stats.uid, mode: stats.mode & 0o7777, ...(holder !== null && { holder }) });
   }
-  await replaceFile(join(owners, RECORD), JSON.stringify(originals), { mode: BACKUP_FILE_MODE, ...own });
+  await writeJson(join(owners, RECORD), originals);
   await syncFolder(dirname(owners));
   return originals;
-}
-
-/** Null for copies of release 0.2.0, which have the owners and modes themselves. */
-async function readOriginals(owners: string): Promise<Original[] | null> {
-  const text = await readTextIfThere(join(owners, RECORD));
-  try {
-    return text === null ? null : (JSON.parse(text) as Original[]);
-  } catch (cause) {
-    throw new HostError('backup_corrupt', `the backup ${owners} is damaged, so nothing is restored from it`, { cause });
-  }
 }

@@ -1,6 +1,5 @@
-import { readlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { linkTextOf } from '../../host/read-if-there.ts';
 
 const BEHIND_CURRENT = /^(.*)\/cosmovisor\/current\/(bin\/[^/]+)$/;
 const MAX_LINKS = 8;
@@ -41,12 +40,8 @@ export function planDirectoryName(planName: string, keepsCase: boolean): string 
 
 /** Where a link points, as an absolute path; null when the path is no link. */
 export async function linkTarget(path: string): Promise<string | null> {
-  try {
-    return resolve(dirname(path), await readlink(path));
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'EINVAL'].includes(errnoOf(error) ?? '')) return null;
-    throw error;
-  }
+  const text = await linkTextOf(path);
+  return text && resolve(dirname(path), text);
 }
 
 function escapeByte(byte: number): string {

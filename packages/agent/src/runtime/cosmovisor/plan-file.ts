@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { errnoOf } from '../../errors/agent-error.ts';
-import { namesInFolder } from '../../host/read-if-there.ts';
+import { namesInFolder, statIfThere } from '../../host/read-if-there.ts';
 
 export const PLAN_FILE = 'upgrade-info.json';
 /** Where it may be, relative to a component's data directory, which is the node's home or its `data`. */
@@ -69,10 +69,5 @@ export async function lastWriteBeside({ path }: PlanFile): Promise<number | null
 }
 
 async function modifiedAt(path: string): Promise<number | null> {
-  try {
-    return (await stat(path)).mtimeMs;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return null;
-    throw error;
-  }
+  return (await statIfThere(path))?.mtimeMs ?? null;
 }

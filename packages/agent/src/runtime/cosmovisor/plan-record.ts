@@ -2,6 +2,7 @@ import { lstat, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { attributesOf, removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { parseJson } from '../../host/record-file.ts';
 import { type CosmovisorLayout, planDirectoryName } from './layout.ts';
 import { isSamePlanName, PLAN_FILE, parsePlan } from './plan-file.ts';
 
@@ -35,13 +36,8 @@ export async function queuedPlans(layout: CosmovisorLayout): Promise<string[]> {
 }
 
 function parseBatch(text: string): string[] {
-  try {
-    const plans: unknown = JSON.parse(text);
-    return Array.isArray(plans) ? plans.flatMap((plan) => parsePlan(JSON.stringify(plan))?.name ?? []) : [];
-  } catch (error) {
-    if (error instanceof SyntaxError) return []; // Cosmovisor ignores such a file too
-    throw error;
-  }
+  const plans = parseJson(text); // Cosmovisor ignores a damaged file too
+  return Array.isArray(plans) ? plans.flatMap((plan) => parsePlan(JSON.stringify(plan))?.name ?? []) : [];
 }
 
 /** Writes the record with the directory's owner, so that Cosmovisor can replace it; null removes it. */

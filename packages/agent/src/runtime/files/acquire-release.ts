@@ -1,17 +1,18 @@
 import { rm } from 'node:fs/promises';
-import { attributesOf, type FileAttributes, renameDurably } from '../../host/atomic-file.ts';
+import { attributesOf, type FileAttributes, ownIds, renameDurably } from '../../host/atomic-file.ts';
 import { programType } from '../../host/file-type.ts';
 import { explainingHostErrors } from '../../host/host-error.ts';
 import { partBeside } from '../../host/part-file.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { isDebianPackage } from '../artifacts/archive/archive-format.ts';
+import { unlessCorrupt } from '../backup/backup-manifest.ts';
 import { copyDurably, findInBackups } from '../backup/file-backup.ts';
 import { knownChecksum } from '../contract/known-checksum.ts';
 import { type AcquireOptions, RuntimeError, type WantedArtifact } from '../contract/runtime-adapter.ts';
 import { Fetcher, fetchedPath } from '../kinds/fetcher.ts';
 import { debOfBackup } from '../kinds/package/debian-package.ts';
 import { stagePackage } from '../kinds/package/stage-package.ts';
-import { releaseBackupsOf, unlessCorrupt } from '../kinds/release-backup.ts';
+import { releaseBackupsOf } from '../kinds/release-backup.ts';
 import type { ReleaseSettings } from '../kinds/release-kind.ts';
 import { destinationOfBackup, stageBackup } from '../kinds/tree/stage-backup.ts';
 import { stageDirectory } from '../kinds/tree/stage-directory.ts';
@@ -138,5 +139,5 @@ async function stageFromBackups(
 async function attributesToGive(installPath: string): Promise<FileAttributes> {
   const old = await attributesOf(installPath);
   if (old !== null) return { mode: old.mode, uid: old.uid, gid: old.gid };
-  return { mode: 0o755, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+  return { mode: 0o755, ...ownIds() };
 }

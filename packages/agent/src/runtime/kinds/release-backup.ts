@@ -1,10 +1,9 @@
 import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replaceFile, syncFolder } from '../../host/atomic-file.ts';
-import { HostError } from '../../host/host-error.ts';
+import { syncFolder } from '../../host/atomic-file.ts';
 import { makeListable } from '../../host/listable-directory.ts';
-import { readTextIfThere } from '../../host/read-if-there.ts';
-import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
+import { writeJson } from '../../host/record-file.ts';
+import { readBackupFile, unlessCorrupt } from '../backup/backup-manifest.ts';
 import { ownersOf, takeOwnership } from '../backup/private-copies.ts';
 import type { LinkAsFound } from '../release/release-switch.ts';
 import type { Inventory } from '../tree/inventory.ts';
@@ -67,32 +66,15 @@ export function copiesOf(backupDir: string): string {
 }
 
 export async function writeReleaseBackup(backupDir: string, backup: ReleaseBackup): Promise<void> {
-  await replaceFile(join(backupDir, NAME), JSON.stringify(backup), {
-    mode: BACKUP_FILE_MODE,
-    uid: process.getuid?.() ?? 0,
-    gid: process.getgid?.() ?? 0,
-  });
+  await writeJson(join(backupDir, NAME), backup);
 }
 
 /**
  * Null for the backup of a single binary.
  * @throws HostError `backup_corrupt`
  */
-export async function readReleaseBackup(backupDir: string): Promise<ReleaseBackup | null> {
-  const path = join(backupDir, NAME);
-  const text = await readTextIfThere(path);
-  if (text === null) return null;
-  try {
-    const backup = JSON.parse(text) as ReleaseBackup | null;
-    if (backup?.format === 1) return backup;
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-  }
-  throw damagedBackup(path);
-}
-
-export function damagedBackup(path: string): HostError {
-  return new HostError('backup_corrupt', `the backup ${path} is missing or damaged, so nothing is restored from it`);
+export function readReleaseBackup(backupDir: string): Promise<ReleaseBackup | null> {
+  return readBackupFile<ReleaseBackup>(join(backupDir, NAME), ({ format }) => format === 1);
 }
 
 /** The backups of several files that have the release with this identity, in the given order. */
@@ -121,10 +103,4 @@ export async function saveOriginals(backupDir: string): Promise<void> {
   await rm(ownersOf(saved), { recursive: true, force: true });
   await rename(ownersOf(copies), ownersOf(saved));
   await syncFolder(dirname(saved));
-}
-
-/** Another backup may have the release. */
-export function unlessCorrupt(error: unknown): null {
-  if (error instanceof HostError && error.code === 'backup_corrupt') return null;
-  throw error;
 }

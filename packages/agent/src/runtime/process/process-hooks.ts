@@ -1,12 +1,12 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { sendSignal } from '../../host/process-table.ts';
 import { plainEnvironment } from '../../host/program-call.ts';
 import { type CommandEnd, runCommand } from '../../host/run-command.ts';
 import type { HookCall, HookRunner } from '../contract/hook-contract.ts';
 import { type HookPaths, requireAllowed, withPaths } from '../contract/hook-runner.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { systemUser } from '../service/system-user.ts';
+import { processesMarked } from './service-processes.ts';
 
 /** An environment variable that identifies a hook's process and all its descendants. */
 const MARK = 'HOODCLOUD_HOOK';
@@ -54,9 +54,9 @@ export class ProcessHooks implements HookRunner {
   async end(name: string): Promise<void> {
     const patience = AbortSignal.timeout(END_MS);
     for (;;) {
-      const left = processesMarked(`${MARK}=${this.#mark(name)}`);
+      const left = (await processesMarked(`${MARK}=${this.#mark(name)}`)).map(({ pid }) => pid);
       if (left.length === 0) return;
-      for (const pid of left) kill(pid);
+      for (const pid of left) sendSignal(pid, 'SIGKILL');
       if (patience.aborted)
         throw new RuntimeError('hook_still_running', `process ${left.join(', ')} could not be killed`);
       await sleep(POLL_MS);
@@ -65,28 +65,5 @@ export class ProcessHooks implements HookRunner {
 
   #mark(name: string): string {
     return `${this.#settings.binaryName}:${name}`;
-  }
-}
-
-/** A process that has exited has no environment, so it is not listed. */
-function processesMarked(mark: string): number[] {
-  const pids = readdirSync('/proc').filter((entry) => /^\d+$/.test(entry));
-  return pids.filter((pid) => environmentOf(pid).split('\0').includes(mark)).map(Number);
-}
-
-function environmentOf(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/environ`, 'utf8');
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '')) return '';
-    throw error;
-  }
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL');
-  } catch (error) {
-    if (errnoOf(error) !== 'ESRCH') throw error; // it has already exited
   }
 }

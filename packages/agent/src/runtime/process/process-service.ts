@@ -9,7 +9,7 @@ import { bootId, executableOf, isAlive, type ProcessIdentity } from '../../host/
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
 import { instancesOutside, type NodeFiles, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
-import { errorLine } from '../service/error-line.ts';
+import { errorLine, startFailed } from '../service/error-line.ts';
 import { NodeProcessTracker } from '../service/node-process.ts';
 import { systemUser } from '../service/system-user.ts';
 import { ServiceFiles, type ServiceSpec, type SupervisorState } from './service-files.ts';
@@ -21,6 +21,8 @@ import { executableAge, stateOf } from './service-state.ts';
 const SHARE_OF_WAIT = 0.01;
 const LEAST_POLL_MS = 1;
 const MOST_POLL_MS = 50;
+/** A Go panic is followed by a long stack trace. */
+const LOG_LINES = 200;
 /** How long a new supervisor may take to write its state. */
 const SUPERVISOR_START_MS = 20_000;
 
@@ -227,7 +229,8 @@ export class ProcessService {
         const state = await this.#currentState();
         if (state === null || state.generation !== generation) return false;
         last = state;
-        if (state.restarts > mostRestarts) throw await this.#startFailed(`it exited with ${state.lastExit}`);
+        if (state.restarts > mostRestarts)
+          throw startFailed(this.name, `it exited with ${state.lastExit}`, errorLine(await this.logTail(LOG_LINES)));
         if (state.child === null || state.phase !== 'running' || !(await isAlive(state.child))) return false;
         return (await ageMs(state.child)) >= stableMs;
       },
@@ -240,12 +243,6 @@ export class ProcessService {
     const seen =
       last === null ? 'its supervisor did not respond' : `it is ${last.phase}, last exit: ${last.lastExit ?? 'none'}`;
     return new RuntimeError('start_failed', `${this.name} did not become stable in time: ${seen}`);
-  }
-
-  async #startFailed(why: string): Promise<RuntimeError> {
-    const line = errorLine(await this.logTail(200)); // a Go panic is followed by a long stack trace
-    const said = line === undefined ? '' : `; its output: ${line}`;
-    return new RuntimeError('start_failed', `${this.name} did not stay up: ${why}${said}`);
   }
 
   async #order(run: boolean): Promise<void> {

@@ -1,10 +1,10 @@
 import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
-import { replaceFile } from '../../host/atomic-file.ts';
+import { orNullOn } from '../../errors/agent-error.ts';
 import { isDiskFull } from '../../host/disk-trouble.ts';
 import type { ProcessIdentity } from '../../host/process-table.ts';
+import { writeJson } from '../../host/record-file.ts';
 
 /** How the supervisor runs the node; written by the agent, read before each start of the node. */
 export interface ServiceSpec {
@@ -59,7 +59,7 @@ export class ServiceFiles {
   }
 
   async writeSpec(spec: ServiceSpec): Promise<void> {
-    await this.#replaceDurably('spec.json', spec);
+    await writeJson(join(this.folder, 'spec.json'), spec);
   }
 
   /** Null before the agent has prepared the service. */
@@ -74,7 +74,7 @@ export class ServiceFiles {
 
   /** Written durably, so that a node that an operator stopped stays stopped after a reboot. */
   async writeDesired(desired: DesiredState): Promise<void> {
-    await this.#replaceDurably('desired.json', desired);
+    await writeJson(join(this.folder, 'desired.json'), desired);
   }
 
   /** Null before the first supervisor, or if a power loss corrupted the file. In both cases none is running. */
@@ -104,17 +104,7 @@ export class ServiceFiles {
     }
   }
 
-  async #replaceDurably(name: string, content: unknown): Promise<void> {
-    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    await replaceFile(join(this.folder, name), `${JSON.stringify(content)}\n`, { mode: 0o600, ...owner });
-  }
-
   #read<T>(name: string): T | null {
-    try {
-      return JSON.parse(readFileSync(join(this.folder, name), 'utf8')) as T;
-    } catch (error) {
-      if (errnoOf(error) === 'ENOENT') return null;
-      throw error;
-    }
+    return orNullOn(['ENOENT'], () => JSON.parse(readFileSync(join(this.folder, name), 'utf8')));
   }
 }

@@ -1,7 +1,8 @@
 import { appendFileSync } from 'node:fs';
-import { copyFile, open, stat, truncate } from 'node:fs/promises';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { copyFile, open, truncate } from 'node:fs/promises';
+import { withFile } from '../../host/atomic-file.ts';
 import { isDiskFull } from '../../host/disk-trouble.ts';
+import { sizeOf } from '../../host/read-if-there.ts';
 
 const MARK = '--- started by hoodcloud-agent';
 const TAIL_BYTES = 256 * 1024;
@@ -29,23 +30,11 @@ export async function rotateLog(path: string, maxBytes: number): Promise<void> {
 export async function tailOfLog(path: string, maxLines: number): Promise<string[]> {
   const size = await sizeOf(path);
   if (size === 0) return [];
-  const file = await open(path, 'r');
-  try {
+  return withFile(open(path, 'r'), async (file) => {
     const bytes = Buffer.alloc(Math.min(size, TAIL_BYTES));
     await file.read(bytes, 0, bytes.length, size - bytes.length);
     const lines = bytes.toString('utf8').replace(/\n$/, '').split('\n');
     const start = lines.findLastIndex((line) => line.startsWith(MARK));
     return lines.slice(start + 1).slice(-maxLines);
-  } finally {
-    await file.close();
-  }
-}
-
-async function sizeOf(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return 0;
-    throw error;
-  }
+  });
 }

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { closeSync, openSync, readdirSync, read as readWithCallback } from 'node:fs';
+import { closeSync, openSync, read as readWithCallback } from 'node:fs';
 import { promisify } from 'node:util';
 import { errnoOf } from '../../errors/agent-error.ts';
-import { type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import { allPids, GONE_OR_FOREIGN, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 
 const VARIABLE = 'HOODCLOUD_SERVICE';
 const read = promisify(readWithCallback);
@@ -21,8 +21,12 @@ export function serviceMark(folder: string): { readonly [VARIABLE]: string } {
  * pid, and one that left its process group.
  */
 export async function processesOfService(folder: string): Promise<ProcessIdentity[]> {
-  const mark = `${VARIABLE}=${serviceMark(folder)[VARIABLE]}`;
-  const pids = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : []));
+  return processesMarked(`${VARIABLE}=${serviceMark(folder)[VARIABLE]}`);
+}
+
+/** The live processes that have `mark`, a `NAME=value`, in their environment. */
+export async function processesMarked(mark: string): Promise<ProcessIdentity[]> {
+  const pids = allPids();
   const found: ProcessIdentity[] = [];
   const readSome = async () => {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
@@ -48,7 +52,7 @@ async function isMarked(pid: number, mark: string, chunk: Buffer): Promise<boole
     return environment.split('\0').includes(mark);
   } catch (error) {
     // It has exited, or belongs to a user who does not run our service.
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '')) return false;
+    if (GONE_OR_FOREIGN.includes(errnoOf(error) ?? '')) return false;
     throw error;
   } finally {
     if (fd !== null) closeSync(fd);

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
-import { bootId, isAlive, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import { bootId, isAlive, type ProcessIdentity, readProcess, sendSignal } from '../../host/process-table.ts';
 import { type DesiredState, ServiceFiles, type ServiceSpec, type SupervisorState } from './service-files.ts';
 import { markDeliberateStart, rotateLog } from './service-log.ts';
 import { processesOfService, serviceMark } from './service-processes.ts';
@@ -164,13 +164,7 @@ export class Supervisor {
   #signalOnce(occasion: string, spec: ServiceSpec, processes: readonly ProcessIdentity[]): void {
     if (this.#signalledFor === occasion) return;
     this.#signalledFor = occasion;
-    for (const { pid } of processes) {
-      try {
-        process.kill(pid, spec.stopSignal);
-      } catch (error) {
-        if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error; // it has just exited
-      }
-    }
+    for (const { pid } of processes) sendSignal(pid, spec.stopSignal);
   }
 
   async #spawn(spec: ServiceSpec): Promise<void> {

@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises';
-import { applyAttributes, attributesOf } from '../../host/atomic-file.ts';
+import { applyAttributes, attributesOf, ownIds, withFile } from '../../host/atomic-file.ts';
 import { copyAttributes, extendedAttributesOf, refuseSeals } from '../../host/extended-attributes.ts';
 import { fingerprintOf } from '../../host/file-fingerprint.ts';
 import { requireSameAttributes } from '../backup/file-backup.ts';
@@ -17,10 +17,9 @@ export class ArtifactAttributes {
    */
   async give(installed: string, acquired: string): Promise<void> {
     if (this.#given !== null && this.#given === (await look(installed, acquired))) return;
-    const file = await open(acquired, 'r');
-    try {
+    await withFile(open(acquired, 'r'), async (file) => {
       if ((await attributesOf(installed)) === null) {
-        await applyAttributes(file, { mode: 0o755, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
+        await applyAttributes(file, { mode: 0o755, ...ownIds() });
       } else {
         const extended = await extendedAttributesOf(installed);
         refuseSeals(installed, extended);
@@ -28,9 +27,7 @@ export class ArtifactAttributes {
         await requireSameAttributes(installed, acquired, extended);
       }
       await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
     this.#given = await look(installed, acquired);
   }
 }

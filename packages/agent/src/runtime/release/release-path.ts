@@ -1,8 +1,9 @@
 import { constants } from 'node:fs';
-import { access, lstat, readdir, readlink, realpath, stat } from 'node:fs/promises';
+import { access, readdir, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { nullOn } from '../../errors/agent-error.ts';
 import { followLinks } from '../../host/atomic-file.ts';
+import { linkTextOf, statIfThere } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { inventoryPath } from '../tree/inventory.ts';
 
@@ -109,11 +110,11 @@ async function lastLink(path: string): Promise<{ link: string; inside: string }>
     const [name = '', ...rest] = ahead;
     ahead = rest;
     const next = join(at, name);
-    if (!(await isLink(next))) {
+    const text = await linkTextOf(next);
+    if (text === null) {
       at = next;
       continue;
     }
-    const text = await readlink(next);
     last = { link: next, inside: rest.join(sep) };
     ahead = [...text.split(sep).filter(Boolean), ...rest];
     if (isAbsolute(text)) at = sep;
@@ -122,35 +123,8 @@ async function lastLink(path: string): Promise<{ link: string; inside: string }>
   throw new RuntimeError('no_link', `${path} contains no symlink that could be replaced: use link: follow`);
 }
 
-async function isLink(path: string): Promise<boolean> {
-  try {
-    return (await lstat(path)).isSymbolicLink();
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return false;
-    throw error;
-  }
-}
-
 async function existingFolder(path: string): Promise<string> {
-  try {
-    return await realpath(path);
-  } catch (error) {
-    if (errnoOf(error) !== 'ENOENT') throw error;
-    throw new RuntimeError(
-      'no_releases_dir',
-      `releases_dir ${path} doesn't exist: create it on the node's file system`,
-      {
-        cause: error,
-      },
-    );
-  }
-}
-
-async function statIfThere(path: string) {
-  try {
-    return await stat(path);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return null;
-    throw error;
-  }
+  const folder = await realpath(path).catch(nullOn('ENOENT'));
+  if (folder !== null) return folder;
+  throw new RuntimeError('no_releases_dir', `releases_dir ${path} doesn't exist: create it on the node's file system`);
 }

@@ -1,21 +1,22 @@
 import { lchown, lstat, lutimes, mkdir, open, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { nullOn } from '../../errors/agent-error.ts';
 import {
   applyAttributes,
   attributesOf,
   removeDurably,
   renameDurably,
-  replaceFile,
   syncFolder,
   tempBeside,
+  withFile,
 } from '../../host/atomic-file.ts';
 import { isDiskFull } from '../../host/disk-trouble.ts';
 import { HostError } from '../../host/host-error.ts';
-import { readTextIfThere } from '../../host/read-if-there.ts';
+import { linkTextOf } from '../../host/read-if-there.ts';
+import { writePrivateFile } from '../../host/record-file.ts';
 import { keptFor } from '../../host/reserve-access.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
-import { BACKUP_FILE_MODE } from '../backup/backup-manifest.ts';
+import { readBackupFile } from '../backup/backup-manifest.ts';
 import { readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
 import { shareLiveFiles } from '../tree/live-files.ts';
 import { type ReleasePath, releasePath } from './release-path.ts';
@@ -81,7 +82,7 @@ export async function undoRelease(backupDir: string, keepFiles?: readonly string
   for (const { directory, text } of record.plans ?? []) await writePlanRecord(directory, text);
   await rm(tempBeside(record.link.path), { force: true });
   const { path, text } = record.link;
-  if ((await textOf(path)) !== text) {
+  if ((await linkTextOf(path)) !== text) {
     await shareLiveFiles({ from: resolveLinks(path), to: resolveLinks(resolve(dirname(path), text)), keepFiles }, true);
     await pointLink(record.link);
   }
@@ -92,6 +93,7 @@ export async function undoRelease(backupDir: string, keepFiles?: readonly string
 
 /** The releases that the symlink pointed to before the attempts of these backups, other than the current one. */
 export async function earlierReleases(installPath: string, backupDirs: readonly string[]): Promise<ReleasePath[]> {
+  // An unreadable record only means that its release is copied from the backup, or downloaded.
   const records = await Promise.all(backupDirs.map((backupDir) => readRecord(backupDir).catch(() => null)));
   const links = records.flatMap((record) => record?.link ?? []);
   if (links.length === 0) return [];
@@ -127,45 +129,26 @@ export async function surveyRelease(place: ReleasePath): Promise<ReleaseRecord> 
 
 /** Writes the record that `undoRelease` uses. */
 export async function keepReleaseRecord(backupDir: string, record: ReleaseRecord): Promise<void> {
-  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-  await replaceFile(join(backupDir, NAME), `${JSON.stringify(record, null, 2)}\n`, {
-    mode: BACKUP_FILE_MODE,
-    ...owner,
-  });
+  await writePrivateFile(join(backupDir, NAME), `${JSON.stringify(record, null, 2)}\n`);
 }
 
-async function readRecord(backupDir: string): Promise<ReleaseRecord | null> {
-  const path = join(backupDir, NAME);
-  const text = await readTextIfThere(path);
-  if (text === null) return null;
-  try {
-    const record = JSON.parse(text) as ReleaseRecord;
-    if (record.format === 1 && Array.isArray(record.folders)) return record;
-  } catch (error) {
-    throw unreadable(path, error);
-  }
-  throw unreadable(path);
+function readRecord(backupDir: string): Promise<ReleaseRecord | null> {
+  const isValid = ({ format, folders }: ReleaseRecord): boolean => format === 1 && Array.isArray(folders);
+  return readBackupFile(join(backupDir, NAME), isValid, unreadable);
 }
 
 /** Creates a directory with the owner and mode of its counterpart in the current release. */
 async function makeFolderLike(folder: string, { oldRoot, newRoot, inside }: ReleasePath): Promise<void> {
-  try {
-    await mkdir(folder, { mode: 0o700 });
-  } catch (error) {
-    if (errnoOf(error) !== 'EEXIST') throw error;
-  }
+  await mkdir(folder, { mode: 0o700 }).catch(nullOn('EEXIST'));
   const like = inside === '' ? dirname(oldRoot) : join(oldRoot, relative(newRoot, folder));
   const attributes = await attributesOf(like);
-  const handle = await open(folder, 'r');
-  try {
+  await withFile(open(folder, 'r'), async (handle) => {
     if (attributes !== null) {
       const { mode, uid, gid } = attributes;
       await applyAttributes(handle, { mode, uid, gid });
     }
     await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  });
   await syncFolder(dirname(folder));
 }
 
@@ -177,7 +160,7 @@ export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound):
     await symlink(text, temp);
   } catch (error) {
     const kept = isDiskFull(error) ? keptFor(path) : null;
-    if (kept === null || (await textOf(kept)) !== text) throw error;
+    if (kept === null || (await linkTextOf(kept)) !== text) throw error;
     await rename(kept, temp);
   }
   const made = await lstat(temp);
@@ -185,31 +168,17 @@ export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound):
   await lutimes(temp, mtimeMs / 1000, mtimeMs / 1000);
   await rename(temp, path);
   await syncFolder(dirname(path));
-  if ((await textOf(path)) === text) return;
+  if ((await linkTextOf(path)) === text) return;
   throw new HostError('link_not_replaced', `${path} was pointed to ${text} but reads back differently: check the disk`);
-}
-
-async function textOf(path: string): Promise<string | null> {
-  try {
-    return await readlink(path);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'EINVAL') return null;
-    throw error;
-  }
 }
 
 /** Keeps a directory that someone has added files to. */
 export async function removeIfEmpty(folder: string): Promise<void> {
-  try {
-    await rmdir(folder);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTEMPTY') return;
-    throw error;
-  }
+  if ((await rmdir(folder).catch(nullOn('ENOENT', 'ENOTEMPTY'))) === null) return;
   await syncFolder(dirname(folder));
 }
 
-function unreadable(path: string, cause?: unknown): HostError {
+function unreadable(path: string): HostError {
   const sentence = `${path} can't be parsed, so the symlink was not changed: restore it manually`;
-  return new HostError('backup_corrupt', sentence, cause === undefined ? undefined : { cause });
+  return new HostError('backup_corrupt', sentence);
 }

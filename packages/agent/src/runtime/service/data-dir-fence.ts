@@ -1,9 +1,9 @@
-import { readdirSync } from 'node:fs';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { nullOn } from '../../errors/agent-error.ts';
 import { programType } from '../../host/file-type.ts';
-import { executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import { allPids, executableOf, GONE_OR_FOREIGN, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import { NOT_THERE } from '../../host/read-if-there.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { interpretsRelease } from './running-release.ts';
@@ -12,6 +12,7 @@ import { interpretsRelease } from './running-release.ts';
 const NOT_THE_NODES = '/.upgrade-backup/';
 /** Access mode of open(2) in `flags:` of /proc/<pid>/fdinfo, octal: O_RDONLY. */
 const READ_ONLY = 0;
+const unlessForeign = nullOn(...GONE_OR_FOREIGN);
 
 export interface NodeFiles {
   /** As configured; may be a link. */
@@ -29,13 +30,11 @@ export interface NodeFiles {
 export async function instancesOutside(files: NodeFiles, own: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
   const names = [basename(files.installPath), basename(resolveLinks(files.installPath))];
   const folder = `${resolveLinks(files.dataDir)}/`;
-  const isScript = (await programType(files.installPath).catch(() => null)) === 'script';
+  const isScript = (await programType(files.installPath).catch(nullOn(...NOT_THERE, 'EISDIR', 'EACCES'))) === 'script';
   const isInstance = async (pid: number) =>
     (await runsNode(pid, names, isScript ? files.installPath : null)) && (await writesIn(pid, folder));
   const known = new Set([process.pid, ...own.map(({ pid }) => pid)]);
-  const pids = readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .map(Number);
+  const pids = allPids();
   const found = await Promise.all(
     pids.filter((pid) => !known.has(pid)).map(async (pid) => ((await isInstance(pid)) ? readProcess(pid) : null)),
   );
@@ -84,10 +83,4 @@ async function isWritten(pid: number, fd: string, folder: string): Promise<boole
   const info = (await readFile(`/proc/${pid}/fdinfo/${fd}`, 'utf8').catch(unlessForeign)) ?? '';
   const flags = Number.parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? '0', 8);
   return (flags & 3) !== READ_ONLY;
-}
-
-/** The process exited between two reads, or belongs to a user whose processes the agent cannot inspect. */
-function unlessForeign(error: unknown): null {
-  if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '')) return null;
-  throw error;
 }

@@ -1,3 +1,5 @@
+import { RuntimeError } from '../contract/runtime-adapter.ts';
+
 /** Words that signal a fatal error. A Go panic is followed by a long stack trace. */
 const GIVING_UP = /\b(panic|fatal|error|failed|cannot|refus\w+)\b/i;
 const PANIC = /^panic:|^fatal error:/i;
@@ -21,4 +23,9 @@ export function errorLines(lines: readonly string[], most: number): string[] {
   const last = lines.length - most;
   const first = Math.max(0, panic === -1 ? last : Math.min(panic, last));
   return lines.slice(first, first + most);
+}
+
+export function startFailed(unit: string, cause: string, said?: string): RuntimeError {
+  const words = said === undefined ? '' : `; its output: ${said}`;
+  return new RuntimeError('start_failed', `${unit} did not stay up: ${cause}${words}`);
 }

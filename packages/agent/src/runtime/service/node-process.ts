@@ -3,6 +3,7 @@ import type { FileHashes } from '../../host/file-hash.ts';
 import { programType } from '../../host/file-type.ts';
 import { ageMs, commandLineOf, executableOf, isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
+import { oneAtATime } from '../../host/timers.ts';
 import { claimedRelease, type InstalledRelease } from '../tree/inventory.ts';
 import { isNamedAfter, type NodeFiles, writesIn } from './data-dir-fence.ts';
 import { findScriptProcess, releaseOfProgram, releaseOfScript, type ScriptProcess } from './running-release.ts';
@@ -52,7 +53,7 @@ export class NodeProcessTracker {
   #proved: { readonly key: string; readonly checksum: string } | null = null;
   #script: { readonly checksum: string; readonly isScript: boolean } | null = null;
   #respawns = 0;
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(files: NodeFiles, hashes: FileHashes) {
     this.#files = files;
@@ -62,9 +63,7 @@ export class NodeProcessTracker {
   /** Calls are serialized, because a heartbeat and an upgrade may call at once and each respawn must count once. */
   observe(service: ServiceProcesses, installedChecksum: string | null): Promise<NodeProcessStatus> {
     if (installedChecksum !== null) this.#releases.add(installedChecksum);
-    const observed = this.#turn.then(() => this.#observe(service, installedChecksum));
-    this.#turn = observed.catch(() => undefined);
-    return observed;
+    return this.#inTurn(() => this.#observe(service, installedChecksum));
   }
 
   /** A deliberate start resets the count, as it does for the service manager's restarts. */

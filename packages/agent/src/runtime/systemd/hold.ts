@@ -1,10 +1,11 @@
 import { statSync } from 'node:fs';
 import { mkdir, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { nullOn } from '../../errors/agent-error.ts';
 import { removeDurably, removeFolderIfEmpty, replaceFile, syncFolder } from '../../host/atomic-file.ts';
-import { bootId, isAlive, isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
+import { bootId, isSameProcess, type ProcessIdentity, stillAlive } from '../../host/process-table.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { readJsonIfIntact } from '../../host/record-file.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { ManagerScope } from './manager-scope.ts';
 import type { Systemctl } from './systemctl.ts';
@@ -79,9 +80,7 @@ export class Hold {
    * is safe: after a power loss the unit is held again and its attempt is still open.
    */
   async releaseFor(start: () => Promise<void>): Promise<void> {
-    await unlink(this.path).catch((error: unknown) => {
-      if (errnoOf(error) !== 'ENOENT') throw error;
-    });
+    await unlink(this.path).catch(nullOn('ENOENT'));
     await Promise.all([start(), syncFolder(dirname(this.path))]);
   }
 
@@ -105,25 +104,13 @@ export class Hold {
 
   /** The processes listed in the hold file that are still running. */
   async livingProcesses(): Promise<ProcessIdentity[]> {
-    const record = parseRecord((await readTextIfThere(this.path)) ?? '');
-    if (record === null || record.bootId !== (await bootId())) return [];
-    const alive = await Promise.all(record.processes.map(isAlive));
-    return record.processes.filter((_, index) => alive[index]);
+    // A hold that an operator made by hand, or a damaged one, still holds but lists no processes.
+    const record = await readJsonIfIntact<HoldRecord>(this.path);
+    return record?.bootId === (await bootId()) && Array.isArray(record.processes) ? stillAlive(record.processes) : [];
   }
 }
 
 /** % introduces a specifier in unit files. */
 function escaped(text: string): string {
   return text.replaceAll('%', '%%');
-}
-
-/** An unparsable hold file still holds the unit, but lists no process. An operator may have used `touch`. */
-function parseRecord(text: string): HoldRecord | null {
-  try {
-    const record = JSON.parse(text);
-    return Array.isArray(record?.processes) && typeof record.bootId === 'string' ? record : null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
 }

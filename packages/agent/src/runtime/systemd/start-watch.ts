@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessIdentity } from '../../host/process-table.ts';
-import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { startFailed } from '../service/error-line.ts';
 import { describeEnd, type UnitView } from './unit-properties.ts';
 
 const POLL_MS = 200;
@@ -138,9 +138,4 @@ export async function watchStart(
 function lateCause({ view }: StartSample): string {
   if (view.activeState !== 'activating') return 'it did not become stable within the start timeout';
   return `it was still starting (${view.subState}) when the start timeout expired: raise start_seconds in the chain's runtime.yaml`;
-}
-
-export function startFailed(unit: string, cause: string, said?: string): RuntimeError {
-  const words = said === undefined ? '' : `; its output: ${said}`;
-  return new RuntimeError('start_failed', `${unit} did not stay up: ${cause}${words}`);
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CallAs, type Called, callProgram } from '../../host/program-call.ts';
-import { withTimeout } from '../../host/timers.ts';
+import { oneAtATime, withTimeout } from '../../host/timers.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { systemUser } from '../service/system-user.ts';
 import { BatchedQueries } from './batched-queries.ts';
@@ -35,7 +35,7 @@ export class Systemctl {
   readonly #bus: ManagerBus | null;
   readonly #users = new Map<string, Systemctl>();
   readonly #looks = new BatchedQueries((units) => this.#callShow(units, UNIT_PROPERTIES));
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
   /** Fingerprint of the unit files at our last daemon-reload. */
   #read: string | null = null;
 
@@ -121,7 +121,7 @@ export class Systemctl {
    * the node's downtime.
    */
   async daemonReloadIfChanged(): Promise<void> {
-    await this.#turn;
+    await this.#inTurn(async () => undefined); // a reload may be in progress
     if (this.#read === null || this.#read !== unitFilesNow(this.scope.unitFolders)) await this.daemonReload();
   }
 
@@ -190,12 +190,6 @@ export class Systemctl {
       throw new RuntimeError('reload_failed', `systemctl daemon-reload failed: ${called.stderr.trim()}`);
     }
     this.#read = files;
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const mine = this.#turn.then(work);
-    this.#turn = mine.catch(() => undefined); // a failure must not affect the next caller
-    return mine;
   }
 
   #unreachable(said: string, cause?: unknown): RuntimeError {

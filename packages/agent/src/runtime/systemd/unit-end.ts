@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isAlive, type ProcessIdentity } from '../../host/process-table.ts';
+import { isAlive, type ProcessIdentity, sendSignal } from '../../host/process-table.ts';
+import { endedOrAborted, pause } from '../../host/timers.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { Systemctl } from './systemctl.ts';
 import type { UnitView } from './unit-properties.ts';
@@ -43,7 +44,7 @@ export class UnitEnd {
       if (state === 'stopped' && processes.length === 0 && !alive.includes(true)) return;
       signal.throwIfAborted();
       askLeftBehind(view, processes, asked);
-      await sleep(pollMs, undefined, { signal }).catch(() => undefined); // the next iteration throws
+      await pause(pollMs, signal); // the next iteration throws
     }
   }
 
@@ -106,23 +107,6 @@ function askLeftBehind(
   for (const { pid } of left) {
     if (asked.has(pid)) continue;
     asked.add(pid);
-    endQuietly(pid, killSignal);
+    sendSignal(pid, killSignal);
   }
-}
-
-function endQuietly(pid: number, signal: number): void {
-  try {
-    process.kill(pid, signal);
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error; // it has just exited
-  }
-}
-
-/** Settles like `work`, or rejects when the signal aborts first. The work then continues. */
-function endedOrAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    work.then(resolve, reject);
-    if (signal.aborted) reject(signal.reason);
-    signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-  });
 }

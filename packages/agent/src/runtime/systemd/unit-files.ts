@@ -1,6 +1,6 @@
-import { type Dirent, readdirSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { orNullOn } from '../../errors/agent-error.ts';
 
 /** Unit directory, drop-in directory, file. systemd reads no deeper, and symlinks may form loops. */
 const LEVELS = 2;
@@ -24,17 +24,8 @@ function describeTree(path: string, levels: number): string[] {
   if (stat === undefined) return [];
   const self = `${path} ${stat.dev}:${stat.ino} ${stat.ctimeNs}`;
   if (!stat.isDirectory() || levels === 0 || DEPENDENCIES.test(path)) return [self];
-  const names = entriesOf(path)
+  const names = (orNullOn(['ENOENT'], () => readdirSync(path, { withFileTypes: true })) ?? [])
     .filter((entry) => entry.isDirectory() || !path.startsWith(VENDOR_UNITS))
     .map(({ name }) => name);
   return [self, ...names.sort().flatMap((name) => describeTree(join(path, name), levels - 1))];
-}
-
-function entriesOf(folder: string): Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true });
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return [];
-    throw error;
-  }
 }

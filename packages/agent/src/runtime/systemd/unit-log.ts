@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { nullOn } from '../../errors/agent-error.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { errorLine } from '../service/error-line.ts';
 import type { ManagerScope } from './manager-scope.ts';
@@ -98,12 +98,8 @@ export class UnitLog {
 
   /** Seconds since 1970, down to the microsecond. */
   async #since(): Promise<string | null> {
-    try {
-      const { mtimeNs } = await stat(this.#mark, { bigint: true });
-      return `${mtimeNs / 1_000_000_000n}.${String((mtimeNs / 1000n) % 1_000_000n).padStart(6, '0')}`;
-    } catch (error) {
-      if (errnoOf(error) === 'ENOENT') return null;
-      throw error;
-    }
+    const { mtimeNs } = (await stat(this.#mark, { bigint: true }).catch(nullOn('ENOENT'))) ?? {};
+    if (mtimeNs === undefined) return null;
+    return `${mtimeNs / 1_000_000_000n}.${String((mtimeNs / 1000n) % 1_000_000n).padStart(6, '0')}`;
   }
 }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { readJsonIfIntact } from '../../host/record-file.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { lstatIfThere } from '../tree/tree-entry.ts';
 import type { Systemctl } from './systemctl.ts';
@@ -112,8 +113,8 @@ export class UnitNeighbours {
 
   async #remembered(): Promise<Around> {
     if (lstatIfThere(this.#path) === null) return NOTHING; // the usual case, and faster than a read while the node is down
-    const text = await readTextIfThere(this.#path);
-    return { ...NOTHING, ...(text === null ? null : parsed(text)) };
+    // A damaged record must not keep the node itself from starting.
+    return { ...NOTHING, ...(await readJsonIfIntact<Partial<Around>>(this.#path)) };
   }
 
   #notBack(name: string, why: string): RuntimeError {
@@ -121,16 +122,6 @@ export class UnitNeighbours {
       'neighbour_not_started',
       `${this.#unit} is running, but the related unit ${name}, which was active before the stop, did not start again: ${why}; see \`systemctl status ${name}\``,
     );
-  }
-}
-
-/** An unparsable file must not keep the unit itself from starting. */
-function parsed(text: string): Partial<Around> {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return NOTHING;
-    throw error;
   }
 }
 

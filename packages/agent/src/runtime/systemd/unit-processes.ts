@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import { NOT_THERE } from '../../host/read-if-there.ts';
 
 /** Where the tree of control groups may be mounted: unified, hybrid, and the named hierarchy of cgroup v1. */
 const CGROUP_ROOTS = ['/sys/fs/cgroup', '/sys/fs/cgroup/unified', '/sys/fs/cgroup/systemd'];
@@ -24,11 +25,7 @@ function pidsBelow(folder: string): number[] {
     const below = entries.filter((entry) => entry.isDirectory()).map((entry) => pidsBelow(join(folder, entry.name)));
     return pids.concat(...below);
   } catch (error) {
-    if (isGone(error)) return []; // a cgroup is removed when its last process exits
+    if (['ENODEV', ...NOT_THERE].includes(errnoOf(error) ?? '')) return []; // a cgroup is removed when its last process exits
     throw error;
   }
-}
-
-function isGone(error: unknown): boolean {
-  return ['ENOENT', 'ENODEV', 'ENOTDIR'].includes(errnoOf(error) ?? '');
 }

@@ -1,6 +1,6 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { followLinks } from '../../host/atomic-file.ts';
-import { executableOf } from '../../host/process-table.ts';
+import { allPids, executableOf } from '../../host/process-table.ts';
 
 /** The agent runs the binary itself in trial runs, hooks and supervised processes. */
 const AGENTS_OWN = /^hoodcloud-(agent|hook-)/;
@@ -8,7 +8,7 @@ const AGENTS_OWN = /^hoodcloud-(agent|hook-)/;
 /** The services with a process that runs this file, or a file that has since been replaced by it. */
 export async function unitsRunning(installPath: string): Promise<string[]> {
   const target = await followLinks(installPath);
-  const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
+  const pids = allPids();
   // A process may exit at any time, or belong to a user whose processes cannot be inspected.
   const units = await Promise.all(pids.map((pid) => unitIfRunning(pid, target).catch(() => null)));
   return [...new Set(units.filter((unit) => unit !== null))].filter((unit) => !AGENTS_OWN.test(unit)).sort();

@@ -1,6 +1,6 @@
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { orNullOn } from '../../errors/agent-error.ts';
 import { checksumOf, type FileHashes } from '../../host/file-hash.ts';
 
 /** A file, symlink or directory of a release. `path` is relative to the release's root. */
@@ -47,12 +47,7 @@ export async function entryOnDisk(root: string, path: string, hashes: FileHashes
 
 /** Synchronous, because hundreds of calls through the thread pool would add to the downtime. */
 export function lstatIfThere(path: string): Stats | null {
-  try {
-    return lstatSync(path, { throwIfNoEntry: false }) ?? null;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOTDIR') return null;
-    throw error;
-  }
+  return orNullOn(['ENOTDIR'], () => lstatSync(path, { throwIfNoEntry: false })) ?? null;
 }
 
 export function isLibrary(path: string): boolean {

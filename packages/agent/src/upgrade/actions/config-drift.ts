@@ -2,9 +2,8 @@ import { join } from 'node:path';
 import { MAX_COMPARED_BYTES } from '../../config-edits/config-preview.ts';
 import { changedLines, shortened, unifiedDiff } from '../../config-edits/line-diff.ts';
 import { AgentError } from '../../errors/agent-error.ts';
-import { replaceFile } from '../../host/atomic-file.ts';
 import { makeListable } from '../../host/listable-directory.ts';
-import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
+import { writePrivateFile } from '../../host/record-file.ts';
 import type { ActionParams, ConfigFileToWrite } from '../executor/action.ts';
 import { editsToRevert } from './edited-configs.ts';
 
@@ -104,8 +103,7 @@ async function keepDiff({ backupDir }: ActionParams, { path, index, unified, fir
   const folder = join(backupDir, 'drift');
   await makeListable(folder);
   const kept = join(folder, `${index + 1}.diff`);
-  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   const header = [`--- ${path} as ${firstWrite ? 'rendered' : 'last written'}`, `+++ ${path} on the host`];
-  await replaceFile(kept, [...header, ...unified, ''].join('\n'), { mode: BACKUP_FILE_MODE, ...owner });
+  await writePrivateFile(kept, [...header, ...unified, ''].join('\n'));
   return kept;
 }

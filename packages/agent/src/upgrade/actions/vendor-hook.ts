@@ -2,11 +2,10 @@ import { dirname, join } from 'node:path';
 import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
-import { replaceFile } from '../../host/atomic-file.ts';
 import { isDiskTrouble } from '../../host/disk-trouble.ts';
 import { makeListable } from '../../host/listable-directory.ts';
+import { writePrivateFile } from '../../host/record-file.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
-import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 
@@ -73,8 +72,7 @@ export async function runVendorCommand(
 /** Stores a hook's output with the attempt's backup. */
 export async function keepWords(file: string, command: readonly string[], { output }: CommandEnd): Promise<void> {
   await makeListable(dirname(file));
-  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-  await replaceFile(file, `${command.join(' ')}\n${output}\n`, { mode: BACKUP_FILE_MODE, ...owner });
+  await writePrivateFile(file, `${command.join(' ')}\n${output}\n`);
 }
 
 /** Describes how a command exited, with its last line of output. */

@@ -3,11 +3,10 @@ import { fromJson } from '@bufbuild/protobuf';
 import { CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { Logger } from 'pino';
-import { replaceFile } from '../../host/atomic-file.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { BACKUP_FILE_MODE } from '../../runtime/backup/backup-manifest.ts';
+import { writePrivateFile } from '../../host/record-file.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-root.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
@@ -227,8 +226,7 @@ async function keepLog({ log }: RunEnvironment, component: Component, record: At
     record.logTail = errorLines(lines, REPORTED_LOG_LINES).map((line) => line.slice(0, REPORTED_LINE_CHARACTERS));
     const dir = backupDirOf(component, record.attemptId);
     await makeListable(dir);
-    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    await replaceFile(join(dir, FAILED_VERSION_LOG), `${lines.join('\n')}\n`, { mode: BACKUP_FILE_MODE, ...owner });
+    await writePrivateFile(join(dir, FAILED_VERSION_LOG), `${lines.join('\n')}\n`);
   } catch (error) {
     // a missing log must not keep the old version from coming back
     log.warn({ err: error, attempt: record.attemptId }, 'the log of the failed version could not be kept');

@@ -7,6 +7,7 @@ import {
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { describeError } from '../../errors/agent-error.ts';
+import { oneAtATime } from '../../host/timers.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
 import type { Component } from '../executor/component.ts';
 import { withinBudget } from '../executor/time-limit.ts';
@@ -35,7 +36,7 @@ type Answer = Omit<MessageInitShape<typeof PreflightResultSchema>, '$typeName' |
 export class Preflights {
   readonly #environment: RunEnvironment;
   readonly #host: PreflightHost;
-  #latest: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(environment: RunEnvironment, host: PreflightHost) {
     this.#environment = environment;
@@ -46,7 +47,7 @@ export class Preflights {
   answer(question: Preflight): Promise<PreflightResult | null> {
     const { now } = this.#environment;
     const deadlineAtMs = now() + question.expiresInMs;
-    const turn = this.#latest.then(async () => {
+    return this.#inTurn(async () => {
       if (now() >= deadlineAtMs) return null;
       const answer = await withinBudget(
         'preflight',
@@ -58,8 +59,6 @@ export class Preflights {
       if (now() >= deadlineAtMs || answer.refusals?.some(({ code }) => code === 'action_timeout')) return null;
       return create(PreflightResultSchema, { ...answer, preflightId: question.preflightId });
     });
-    this.#latest = turn;
-    return turn;
   }
 
   async #check({ upgrade = create(UpgradePayloadSchema), withDiffs }: Preflight, signal: AbortSignal): Promise<Answer> {

@@ -28,7 +28,7 @@ export async function resultOf(
   configPaths: readonly string[],
   now: number,
 ): Promise<CommandResult> {
-  const status = await statusIfKnown(runtime);
+  const status = await runtime.status().catch(unknownIfUnreadable);
   const { failure, steps } = record.progress;
   return create(CommandResultSchema, {
     commandId: reported.commandId,
@@ -68,16 +68,6 @@ export function refusal(
   });
 }
 
-/** An unreadable status does not change the outcome. The empty checksums show that nothing was verified. */
-async function statusIfKnown(runtime: RuntimeAdapter): Promise<RuntimeStatus | null> {
-  try {
-    return await runtime.status();
-  } catch (error) {
-    if (error instanceof AgentError || errnoOf(error) !== null) return null;
-    throw error;
-  }
-}
-
 /** The reason for the undo and, if the undo also failed, the reason for that. */
 function errorMessageOf({ progress, outcome }: AttemptRecord): string {
   const cause = progress.failure?.message ?? '';
@@ -91,18 +81,9 @@ function errorMessageOf({ progress, outcome }: AttemptRecord): string {
 
 /** `sha256:<hex>` of each config. Missing and unreadable ones are skipped. */
 export async function checksumsOf(runtime: RuntimeAdapter, paths: readonly string[]): Promise<Record<string, string>> {
-  const found = await Promise.all(paths.map(async (path) => [path, await checksumIfKnown(runtime, path)] as const));
-  return Object.fromEntries(found.filter((entry): entry is [string, string] => entry[1] !== null));
-}
-
-/** A refused upgrade may have named any path, and its record must not break every later heartbeat. */
-async function checksumIfKnown(runtime: RuntimeAdapter, path: string): Promise<string | null> {
-  try {
-    return await runtime.configChecksum(path);
-  } catch (error) {
-    if (error instanceof AgentError || errnoOf(error) !== null) return null;
-    throw error;
-  }
+  // A refused upgrade may have named any path, and its record must not break every later heartbeat.
+  const found = await Promise.all(paths.map((path) => runtime.configChecksum(path).catch(unknownIfUnreadable)));
+  return Object.fromEntries(found.flatMap((checksum, index) => (checksum === null ? [] : [[paths[index], checksum]])));
 }
 
 /** The time from the stop request until the current process started; 0 if it wasn't stopped or isn't running. */
@@ -121,4 +102,10 @@ async function downtimeMs(
 /** Clamps to the wire format's range, because the host's clock may be changed during an upgrade. */
 function asUint32(ms: number): number {
   return Math.min(0xffff_ffff, Math.max(0, Math.round(ms)));
+}
+
+/** A result must be reported even if the host cannot be read. Empty checksums show that nothing was verified. */
+function unknownIfUnreadable(error: unknown): null {
+  if (error instanceof AgentError || errnoOf(error) !== null) return null;
+  throw error;
 }

@@ -1,7 +1,9 @@
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
-import { replaceFile, syncFolder } from '../../host/atomic-file.ts';
+import { syncFolder } from '../../host/atomic-file.ts';
+import { namesInFolder } from '../../host/read-if-there.ts';
+import { writePrivateFile } from '../../host/record-file.ts';
 import { type AttemptRecord, openOperations, unacknowledged } from './attempt-record.ts';
 
 /** The number of records kept per component, in addition to those that are still needed. */
@@ -61,12 +63,9 @@ export class AttemptStore {
   async save(record: AttemptRecord): Promise<void> {
     const content = `${JSON.stringify(record, null, 2)}\n`;
     if (this.#unsaved.has(record.attemptId)) this.#unsaved.set(record.attemptId, content);
-    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
     const earlier = this.#writes.get(record.attemptId) ?? Promise.resolve();
     // an earlier write that failed was reported to its caller
-    const write = earlier
-      .catch(() => undefined)
-      .then(() => replaceFile(this.#pathOf(record.attemptId), content, { mode: 0o600, ...owner }));
+    const write = earlier.catch(() => undefined).then(() => writePrivateFile(this.#pathOf(record.attemptId), content));
     this.#writes.set(record.attemptId, write);
     try {
       await write;
@@ -88,7 +87,8 @@ export class AttemptStore {
 
   /** Every readable record, newest first. */
   async list(): Promise<AttemptRecord[]> {
-    const names = (await this.#names()).filter((name) => name.endsWith(SUFFIX) && !name.startsWith('.'));
+    const files = await (this.#looksOnly ? namesInFolder(this.#folder) : readdir(this.#folder));
+    const names = files.filter((name) => name.endsWith(SUFFIX) && !name.startsWith('.'));
     const ids = new Set([...names.map((name) => name.slice(0, -SUFFIX.length)), ...this.#unsaved.keys()]);
     const records = await Promise.all([...ids].map((id) => this.load(id)));
     return records.filter((record) => record !== null).sort((a, b) => b.createdAtMs - a.createdAtMs);
@@ -120,15 +120,6 @@ export class AttemptStore {
 
   #pathOf(attemptId: string): string {
     return join(this.#folder, attemptId + SUFFIX);
-  }
-
-  async #names(): Promise<string[]> {
-    try {
-      return await readdir(this.#folder);
-    } catch (error) {
-      if (this.#looksOnly && errnoOf(error) === 'ENOENT') return [];
-      throw error;
-    }
   }
 
   async #setAside(path: string, error: unknown): Promise<void> {

@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { nullOn } from '../../errors/agent-error.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import type { AttemptRecord } from './attempt-record.ts';
@@ -88,11 +88,6 @@ async function firstOf(dirs: readonly string[], isWhole: (dir: string) => Promis
 
 /** The directory's modification time; null if it is not a directory. */
 async function folderTime(path: string): Promise<number | null> {
-  try {
-    const found = await lstat(path);
-    return found.isDirectory() ? found.mtimeMs : null;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return null;
-    throw error;
-  }
+  const found = await lstat(path).catch(nullOn('ENOENT'));
+  return found?.isDirectory() ? found.mtimeMs : null;
 }

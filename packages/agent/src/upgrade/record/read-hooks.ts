@@ -1,6 +1,6 @@
 import { type Hook, HookPoint } from '@hoodcloud/contracts/wire/agent-v1';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
-import { AgentError } from '../../errors/agent-error.ts';
+import { invalidPayload } from './invalid-payload.ts';
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
 const POINTS: Readonly<Partial<Record<HookPoint, VendorHook['at']>>> = {
@@ -22,25 +22,27 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
     const { name, point, command, timeoutMs, undo, repeatable, askAgain, acceptedExitCodes, beacon } = hook;
     const field = `hooks[${index}]`;
     const at = POINTS[point];
-    if (!NAME.test(name)) throw invalid(`${field}.name`, `"${name.slice(0, 80)}" isn't a safe file name`);
-    if (names.has(name)) throw invalid(`${field}.name`, `${name} is listed twice`);
+    if (!NAME.test(name)) throw invalidPayload(`${field}.name`, `"${name.slice(0, 80)}" isn't a safe file name`);
+    if (names.has(name)) throw invalidPayload(`${field}.name`, `${name} is listed twice`);
     names.add(name);
-    if (at === undefined) throw invalid(`${field}.point`, `${point} is not supported by this agent: upgrade the agent`);
-    if (timeoutMs === 0) throw invalid(`${field}.timeout_ms`, 'a hook must have a timeout');
+    if (at === undefined)
+      throw invalidPayload(`${field}.point`, `${point} is not supported by this agent: upgrade the agent`);
+    if (timeoutMs === 0) throw invalidPayload(`${field}.timeout_ms`, 'a hook must have a timeout');
     if (beacon && (at !== 'duty' || command.length > 0)) {
-      throw invalid(`${field}.beacon`, 'it is allowed only for a duty check without a command');
+      throw invalidPayload(`${field}.beacon`, 'it is allowed only for a duty check without a command');
     }
     if (!beacon && !isCommand(command))
-      throw invalid(`${field}.command`, 'it must begin with {binary} or an absolute path');
+      throw invalidPayload(`${field}.command`, 'it must begin with {binary} or an absolute path');
     if (undo.length > 0 && !isCommand(undo)) {
-      throw invalid(`${field}.undo`, 'it must begin with {binary} or an absolute path');
+      throw invalidPayload(`${field}.undo`, 'it must begin with {binary} or an absolute path');
     }
-    if (at === 'on_error' && undo.length > 0) throw invalid(`${field}.undo`, 'an on_error hook cannot have an undo');
+    if (at === 'on_error' && undo.length > 0)
+      throw invalidPayload(`${field}.undo`, 'an on_error hook cannot have an undo');
     if ((at === 'duty') !== (askAgain !== undefined)) {
-      throw invalid(`${field}.ask_again`, 'it is required for a duty check and not allowed for other hooks');
+      throw invalidPayload(`${field}.ask_again`, 'it is required for a duty check and not allowed for other hooks');
     }
     if (acceptedExitCodes.some((code) => code > 255)) {
-      throw invalid(`${field}.accepted_exit_codes`, 'an exit status is at most 255');
+      throw invalidPayload(`${field}.accepted_exit_codes`, 'an exit status is at most 255');
     }
     return {
       ...(acceptedExitCodes.length > 0 && { acceptedExitCodes }),
@@ -69,8 +71,4 @@ function roleOf({ drains, inRollback }: Hook): Pick<VendorHook, 'drains' | 'inRo
 
 function isCommand([program = '']: readonly string[]): boolean {
   return program === '{binary}' || program.startsWith('/');
-}
-
-function invalid(field: string, why: string): AgentError {
-  return new AgentError('invalid_payload', `the command is refused, ${field}: ${why}`);
 }

@@ -6,10 +6,10 @@ import { phaseOfStep } from '@hoodcloud/domain/state/upgrade-phase';
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
-import { attributesOf, removeDurably, replaceFile } from '../../host/atomic-file.ts';
+import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { ageMs } from '../../host/process-table.ts';
-import { readTextIfThere } from '../../host/read-if-there.ts';
+import { readJsonIfIntact, writeJson } from '../../host/record-file.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-root.ts';
 import { readDocument, requireHaltKey } from '../actions/edited-configs.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
@@ -138,20 +138,11 @@ function recordPath(component: Component): string {
 }
 
 async function readRecord(component: Component): Promise<HaltRecord | null> {
-  const text = await readTextIfThere(recordPath(component));
-  try {
-    return text === null ? null : (JSON.parse(text) as HaltRecord);
-  } catch {
-    return null; // damaged, so the value in the config counts as the operator's
-  }
+  return readJsonIfIntact(recordPath(component)); // if it is damaged, the value in the config counts as the operator's
 }
 
 async function writeRecord(component: Component, record: HaltRecord): Promise<void> {
   const path = recordPath(component);
   await makeListable(dirname(path));
-  await replaceFile(path, `${JSON.stringify(record)}\n`, {
-    mode: 0o600,
-    uid: process.getuid?.() ?? 0,
-    gid: process.getgid?.() ?? 0,
-  });
+  await writeJson(path, record);
 }

@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs';
-import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JsonValue } from '@bufbuild/protobuf';
-import { errnoOf } from '../../errors/agent-error.ts';
-import { removeDurably, replaceFile, syncFolder } from '../../host/atomic-file.ts';
+import { removeDurably, syncFolder } from '../../host/atomic-file.ts';
+import { readJsonIfIntact, writeJson } from '../../host/record-file.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 
 const SUFFIX = '.json';
@@ -52,24 +52,18 @@ export class StagedCommands {
     const path = this.#pathOf(binaryName);
     // It is polled and seldom there, and a failed read costs far more than this check.
     if (statSync(path, { throwIfNoEntry: false }) === undefined) return null;
-    try {
-      return parseStagedCommand(await readFile(path, 'utf8'));
-    } catch (error) {
-      if (errnoOf(error) === 'ENOENT') return null;
-      throw error;
-    }
+    return readStagedCommand(path);
   }
 
   async list(): Promise<StagedCommand[]> {
     const names = (await readdir(this.#folder)).filter((name) => name.endsWith(SUFFIX));
-    const orders = await Promise.all(names.map(async (name) => readFile(join(this.#folder, name), 'utf8')));
-    return orders.map(parseStagedCommand).filter((order) => order !== null);
+    const orders = await Promise.all(names.map((name) => readStagedCommand(join(this.#folder, name))));
+    return orders.filter((order) => order !== null);
   }
 
   /** On the disk when it resolves. */
   async keep(order: StagedCommand): Promise<void> {
-    const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    await replaceFile(this.#pathOf(order.binaryName), `${JSON.stringify(order)}\n`, { mode: 0o600, ...owner });
+    await writeJson(this.#pathOf(order.binaryName), order);
   }
 
   async forget(binaryName: string): Promise<void> {
@@ -82,12 +76,7 @@ export class StagedCommands {
 }
 
 /** A corrupted file is ignored, and its upgrade is staged again. */
-function parseStagedCommand(text: string): StagedCommand | null {
-  try {
-    const order = JSON.parse(text) as StagedCommand;
-    return order.format === 1 ? order : null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
+async function readStagedCommand(path: string): Promise<StagedCommand | null> {
+  const order = await readJsonIfIntact<StagedCommand>(path);
+  return order?.format === 1 ? order : null;
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
 import type { Command } from '@hoodcloud/contracts/wire/agent-v1';
 import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
+import { parseJson } from '../../../host/record-file.ts';
 
 interface Kept {
   readonly expiresAtMs: number;
@@ -55,9 +56,5 @@ export class CommandCredentials {
 }
 
 function parse(text: string | null): Kept | null {
-  try {
-    return JSON.parse(text ?? 'null') as Kept | null;
-  } catch {
-    return null; // half-written; the parser's message would quote the secret
-  }
+  return parseJson<Kept>(text ?? 'null'); // it may be half-written
 }

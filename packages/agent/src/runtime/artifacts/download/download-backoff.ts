@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
+import { pause } from '../../../host/timers.ts';
 import { DownloadRefused } from './download-request.ts';
 
 /** In milliseconds. Only tries that received no new bytes count. The delay doubles up to the cap, with jitter. */
@@ -24,10 +24,5 @@ export async function waitBeforeTry(
 ): Promise<boolean> {
   const own = backoffMs({ firstMs, capMs, jitter: 0.5 }, fruitless - 1, Math.random());
   const asked = error instanceof DownloadRefused ? (error.retryAfterMs ?? 0) : 0;
-  try {
-    await sleep(Math.max(own, asked), undefined, { signal });
-    return true;
-  } catch {
-    return false; // the only way a timer fails is the signal
-  }
+  return pause(Math.max(own, asked), signal);
 }

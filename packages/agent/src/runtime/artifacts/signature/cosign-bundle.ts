@@ -1,5 +1,6 @@
 import { createVerify } from 'node:crypto';
 import { feedFile } from '../../../host/file-hash.ts';
+import { parseJson } from '../../../host/record-file.ts';
 import type { SigningKey } from './public-key.ts';
 
 /** The two forms of `cosign sign-blob --key … --bundle`: the older one, and the Sigstore bundle of today. */
@@ -30,12 +31,7 @@ export async function whyNotCosigned(
 }
 
 function signatureOf(bundleText: string): Buffer | null {
-  let bundle: CosignBundle | null;
-  try {
-    bundle = JSON.parse(bundleText) as CosignBundle | null;
-  } catch {
-    return null; // the caller's message says what was expected
-  }
+  const bundle = parseJson<CosignBundle>(bundleText);
   const encoded = bundle?.messageSignature?.signature ?? bundle?.base64Signature;
   return typeof encoded === 'string' && encoded !== '' ? Buffer.from(encoded, 'base64') : null;
 }

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
 import type { ContainerView, DockerApi } from './docker-api.ts';
-import { hasStatus } from './docker-error.ts';
+import { hasStatus, nullOnStatus } from './docker-error.ts';
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** Go's `os.ModeDir`, as used in Docker's stat of a path. */
@@ -116,14 +116,10 @@ export class ContainerFiles {
 
   async #ask<T>(what: string, work: (container: Docker.Container) => Promise<T>): Promise<T | null> {
     const { Id, Name } = this.#view;
-    try {
-      return await this.#engine.call(`read ${what} of ${Name.slice(1)}`, null, (docker) =>
-        work(docker.getContainer(Id)),
-      );
-    } catch (error) {
-      if (hasStatus(error, 404)) return null;
-      throw error;
-    }
+    const answer = this.#engine.call(`read ${what} of ${Name.slice(1)}`, null, (docker) =>
+      work(docker.getContainer(Id)),
+    );
+    return answer.catch(nullOnStatus(404));
   }
 }
 

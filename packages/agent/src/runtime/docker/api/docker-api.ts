@@ -1,7 +1,8 @@
 import type Docker from 'dockerode';
 import { ApiVersion } from './api-version.ts';
 import type { ContainerInspect, ImageInspect } from './container-inspect.ts';
-import { type DockerError, dockerError, hasStatus } from './docker-error.ts';
+import { dockerError, nullOnStatus } from './docker-error.ts';
+import { withoutTag } from './image-reference.ts';
 
 export const DEFAULT_SOCKET = '/var/run/docker.sock';
 
@@ -66,36 +67,46 @@ export class DockerApi {
       return await work(await this.#docker(abortSignal), { abortSignal });
     } catch (error) {
       if (signal?.aborted) throw signal.reason;
-      if (limit?.aborted) throw this.#silent(what, error);
-      throw dockerError(error, what, this.socketPath);
+      const cause = limit?.aborted ? new Error(`no response within ${ANSWER_MS / 1000} s`, { cause: error }) : error;
+      throw dockerError(cause, what, this.socketPath);
     }
   }
 
   /** Inspects a container; null when there is none with that name or id. */
   container(nameOrId: string): Promise<ContainerView | null> {
-    return orNull(
-      this.call(
-        `inspect the container ${nameOrId}`,
-        null,
-        async (docker) => (await docker.getContainer(nameOrId).inspect()) as unknown as ContainerView,
-      ),
-    );
+    return this.#inspect(`the container ${nameOrId}`, (docker) => docker.getContainer(nameOrId));
   }
 
   /** Inspects an image; null when it is not on this host. */
   image(reference: string): Promise<ImageView | null> {
-    return orNull(
-      this.call(
-        `inspect the image ${reference}`,
-        null,
-        async (docker) => (await docker.getImage(reference).inspect()) as unknown as ImageView,
-      ),
-    );
+    return this.#inspect(`the image ${reference}`, (docker) => docker.getImage(reference));
   }
 
   /** Inspects a network; null when there is none with that name. */
   network(name: string): Promise<Docker.NetworkInspectInfo | null> {
-    return orNull(this.call(`inspect the network ${name}`, null, (docker) => docker.getNetwork(name).inspect()));
+    return this.#inspect(`the network ${name}`, (docker) => docker.getNetwork(name));
+  }
+
+  images(): Promise<Docker.ImageInfo[]> {
+    return this.call('list the images', null, (docker) => docker.listImages({ digests: true }));
+  }
+
+  /** Points `name`, a `repository[:tag]`, to an image. */
+  async tag(id: string, name: string): Promise<void> {
+    const repo = withoutTag(name);
+    const tag = name.slice(repo.length + 1) || 'latest';
+    await this.call(`tag the image ${name}`, null, (docker) => docker.getImage(id).tag({ repo, tag }));
+  }
+
+  /** Returns whether the reference is gone. An image that a container uses stays. */
+  async removeImage(reference: string): Promise<boolean> {
+    const removal = this.call(`remove the image ${reference}`, null, (docker) => docker.getImage(reference).remove());
+    return (await removal.catch(nullOnStatus(404)).then(() => true, nullOnStatus(409))) ?? false;
+  }
+
+  #inspect<View>(what: string, find: (docker: Docker) => { inspect(): Promise<unknown> }): Promise<View | null> {
+    const view = this.call(`inspect ${what}`, null, (docker) => find(docker).inspect() as Promise<View>);
+    return view.catch(nullOnStatus(404));
   }
 
   /** dockerode is loaded on first use, so that agents without Docker do not pay for it. */
@@ -104,19 +115,5 @@ export class DockerApi {
     const version = await this.#version.negotiate(signal);
     // An empty host overrides DOCKER_HOST in the agent's environment.
     return new Client({ socketPath: this.socketPath, host: '', ...(version && { version }) });
-  }
-
-  #silent(what: string, cause: unknown): DockerError {
-    const silence = new Error(`no response within ${ANSWER_MS / 1000} s`, { cause });
-    return dockerError(silence, what, this.socketPath);
-  }
-}
-
-async function orNull<T>(found: Promise<T>): Promise<T | null> {
-  try {
-    return await found;
-  } catch (error) {
-    if (hasStatus(error, 404)) return null;
-    throw error;
   }
 }

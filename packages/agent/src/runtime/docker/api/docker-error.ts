@@ -65,3 +65,11 @@ export function saidBy(error: unknown): string {
   if (json && 'message' in json && typeof json.message === 'string') return json.message.trim();
   return typeof message === 'string' ? message.replace(/^\(HTTP code \d+\) [^-]* - /, '').trim() : String(error);
 }
+
+/** For `catch`: a response with one of these HTTP statuses becomes null, and any other error is thrown again. */
+export function nullOnStatus(...statuses: readonly number[]): (error: unknown) => null {
+  return (error) => {
+    if (statuses.some((status) => hasStatus(error, status))) return null;
+    throw error;
+  };
+}

@@ -48,3 +48,8 @@ export function isSameRepository(one: string, other: string): boolean {
   const short = (name: string) => name.replace(/^(index\.)?docker\.io\//, '').replace(/^library\//, '');
   return short(one) === short(other);
 }
+
+/** `repository@sha256:…`, the reverse of `parsePinned`. */
+export function pinnedReference({ repository, digest }: PinnedImage): string {
+  return `${repository}@${digest}`;
+}

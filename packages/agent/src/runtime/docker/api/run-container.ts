@@ -3,7 +3,7 @@ import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import type { CommandEnd } from '../../../host/run-command.ts';
 import { containerLog } from './container-log.ts';
 import type { DockerApi } from './docker-api.ts';
-import { DockerError, hasStatus } from './docker-error.ts';
+import { DockerError, nullOnStatus } from './docker-error.ts';
 
 const POLL_MS = 250;
 /** How much of the end of the output is kept, the same as for a process. */
@@ -35,7 +35,9 @@ export async function runContainer(
     view = await engine.container(id);
   }
   const timedOut = view?.State.Running === true;
-  if (timedOut) await kill(engine, id, what);
+  // 409: it has exited meanwhile.
+  if (timedOut)
+    await engine.call(`kill ${what}`, null, (docker) => docker.getContainer(id).kill()).catch(nullOnStatus(409));
   const lines = await containerLog(engine, { id, tty: false }, KEPT_LINES, null);
   const said = lines.map((line) => `${line}\n`).join('');
   const output = (view?.State.OOMKilled ? `${said}it ran out of memory\n` : said).slice(-KEPT_CHARACTERS);
@@ -45,12 +47,4 @@ export async function runContainer(
     timedOut,
     output,
   };
-}
-
-async function kill(engine: DockerApi, id: string, what: string): Promise<void> {
-  try {
-    await engine.call(`kill ${what}`, null, (docker) => docker.getContainer(id).kill());
-  } catch (error) {
-    if (!hasStatus(error, 409)) throw error; // it has already exited
-  }
 }

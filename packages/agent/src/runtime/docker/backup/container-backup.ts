@@ -1,10 +1,11 @@
 import { dirname, join } from 'node:path';
-import { replaceFile, syncFolder } from '../../../host/atomic-file.ts';
+import { syncFolder } from '../../../host/atomic-file.ts';
 import { checksumOf } from '../../../host/file-hash.ts';
 import { explainingHostErrors, HostError } from '../../../host/host-error.ts';
 import { makeListable } from '../../../host/listable-directory.ts';
-import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
-import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
+import { namesInFolder } from '../../../host/read-if-there.ts';
+import { writeJson } from '../../../host/record-file.ts';
+import { readBackupFile, unlessCorrupt } from '../../backup/backup-manifest.ts';
 import type { ContainerView, ImageView } from '../api/docker-api.ts';
 
 /** A container as it was before an attempt, and its image: enough to recreate it. */
@@ -37,38 +38,15 @@ export async function writeContainerBackup(backupDir: string, backup: ContainerB
     await makeListable(backupDir);
     await syncFolder(dirname(backupDir)); // the directory entry must be durable before its contents
     const sealed: Sealed = { checksum: sealOf(backup), backup };
-    await writeBackupFile(path, sealed);
+    await writeJson(path, sealed);
   });
-}
-
-/** Writes a JSON file of a backup. Only the agent may read it, since it may contain secrets. */
-export function writeBackupFile(path: string, content: unknown): Promise<void> {
-  const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-  return replaceFile(path, `${JSON.stringify(content)}\n`, { mode: BACKUP_FILE_MODE, ...owner });
-}
-
-/** Null when the backup has no such file. @throws HostError `backup_corrupt` when it is damaged */
-export async function readBackupFile<T>(path: string): Promise<T | null> {
-  const text = await readTextIfThere(path);
-  try {
-    return text === null ? null : (JSON.parse(text) as T);
-  } catch (error) {
-    throw corrupt(path, error);
-  }
 }
 
 /** The container of a backup; null when the backup has none. @throws HostError `backup_corrupt` when it is damaged */
 async function readContainerBackup(backupDir: string): Promise<ContainerBackup | null> {
-  const path = join(backupDir, NAME);
-  const text = await readTextIfThere(path);
-  if (text === null) return null;
-  try {
-    const { checksum, backup } = JSON.parse(text) as Sealed;
-    if (backup.format === 1 && checksum === sealOf(backup)) return backup;
-  } catch (error) {
-    throw corrupt(path, error);
-  }
-  throw corrupt(path);
+  const isIntact = ({ checksum, backup }: Partial<Sealed>): boolean =>
+    backup?.format === 1 && checksum === sealOf(backup);
+  return (await readBackupFile(join(backupDir, NAME), isIntact))?.backup ?? null;
 }
 
 /** @throws HostError `backup_corrupt` when there is none or it is damaged */
@@ -90,12 +68,7 @@ export async function keptBackups(backupRoot: string): Promise<KeptBackup[]> {
 
 /** Null also when it is damaged. */
 export async function readableBackup(backupDir: string): Promise<ContainerBackup | null> {
-  try {
-    return await readContainerBackup(backupDir);
-  } catch (error) {
-    if (error instanceof HostError && error.code === 'backup_corrupt') return null;
-    throw error;
-  }
+  return readContainerBackup(backupDir).catch(unlessCorrupt);
 }
 
 /** The backup from which a clone with these arguments is created. @param args null keeps them */
@@ -106,10 +79,4 @@ export function withArgs(backup: ContainerBackup, args: readonly string[] | null
 
 function sealOf(backup: ContainerBackup): string {
   return checksumOf(JSON.stringify(backup));
-}
-
-function corrupt(path: string, cause?: unknown): HostError {
-  return new HostError('backup_corrupt', `the backup ${path} is corrupt, so nothing is restored from it`, {
-    cause,
-  });
 }

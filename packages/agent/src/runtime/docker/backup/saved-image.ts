@@ -2,13 +2,12 @@ import { createReadStream } from 'node:fs';
 import { link, mkdir, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { attributesOf, renameDurably, syncFolder, tempBeside } from '../../../host/atomic-file.ts';
+import { attributesOf, renameDurably, syncFolder, tempBeside, withFile } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { namesInFolder } from '../../../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DockerApi } from '../api/docker-api.ts';
-import { withoutTag } from '../api/image-reference.ts';
 import { type KeptBackup, keptBackups } from './container-backup.ts';
 
 const NAME = 'image.tar';
@@ -90,9 +89,7 @@ export async function loadImage(engine: DockerApi, { dir, backup }: KeptBackup, 
 /** A Compose file names the image by its tag, and a locally built one cannot be pulled again. */
 async function restoreTag(engine: DockerApi, id: string, name: string): Promise<void> {
   if (name === '' || name.includes('@') || (await engine.image(name)) !== null) return;
-  const repo = withoutTag(name);
-  const tag = name.slice(repo.length + 1) || 'latest';
-  await engine.call(`tag the image ${name}`, null, (docker) => docker.getImage(id).tag({ repo, tag }));
+  await engine.tag(id, name);
 }
 
 async function hasSavedImage(dir: string): Promise<boolean> {
@@ -152,13 +149,10 @@ async function writeDurably(path: string, content: AsyncIterable<Buffer>): Promi
   const temp = tempBeside(path);
   try {
     await rm(temp, { force: true });
-    const file = await open(temp, 'wx', BACKUP_FILE_MODE);
-    try {
+    await withFile(open(temp, 'wx', BACKUP_FILE_MODE), async (file) => {
       await writeFile(file, content);
       await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
     await renameDurably(temp, path);
   } catch (error) {
     await rm(temp, { force: true });

@@ -2,12 +2,13 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { syncFolder } from '../../../host/atomic-file.ts';
+import { writeJson } from '../../../host/record-file.ts';
+import { readBackupFile } from '../../backup/backup-manifest.ts';
 import { isKeyFile } from '../../tree/protected-files.ts';
 import { CHANGE, ContainerFiles, type LayerChange } from '../api/container-files.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { isTempOrLog, TEMP_AND_LOG, WRITABLE_LAYER_LIMIT } from '../clone/clone-refusals.ts';
 import { isWithin } from '../clone/same-node.ts';
-import { readBackupFile, writeBackupFile } from './container-backup.ts';
 
 const NAME = 'layer.json';
 const CARRIED = 'layer-carried.json';
@@ -58,7 +59,7 @@ export async function ownChanges(engine: DockerApi, view: ContainerView): Promis
 export async function saveLayer(engine: DockerApi, view: ContainerView, dir: string): Promise<void> {
   const saved = await archivesOf(engine, view, await ownChanges(engine, view));
   // If the container was removed meanwhile, nothing was read, so keep the earlier copy.
-  if ((await engine.container(view.Id)) !== null) await writeBackupFile(join(dir, NAME), saved);
+  if ((await engine.container(view.Id)) !== null) await writeJson(join(dir, NAME), saved);
 }
 
 /** Saves what the new version's stopped container has written, so that an undo brings back no older state. */
@@ -79,7 +80,7 @@ export async function saveLatestLayer(engine: DockerApi, view: ContainerView, di
   };
   const latest = await archivesOf(engine, view, changes.filter(counts));
   const isNews = Object.entries(latest).some(([path, archive]) => saved[path] !== archive);
-  if (isNews && (await engine.container(view.Id)) !== null) await writeBackupFile(join(dir, LATEST), latest);
+  if (isNews && (await engine.container(view.Id)) !== null) await writeJson(join(dir, LATEST), latest);
 }
 
 /** Whether the saved layer holds any files; null when none was saved. */
@@ -94,7 +95,7 @@ export async function restoreLayer(engine: DockerApi, view: ContainerView, dir: 
 }
 
 export async function noteOverwritten(dir: string, overwritten: readonly string[]): Promise<void> {
-  if (overwritten.length > 0) await writeBackupFile(join(dir, CARRIED), { overwritten } satisfies Carried);
+  if (overwritten.length > 0) await writeJson(join(dir, CARRIED), { overwritten } satisfies Carried);
 }
 
 /** Whether there are saved files that this container of the new image has not received. */
@@ -114,7 +115,7 @@ export async function carryLayer(engine: DockerApi, containerId: string, dir: st
     overwritten.map((Path) => ({ Path, Kind: CHANGE.modified })),
   );
   await putAll(engine, view, { ...(await readLayer(dir, NAME)), ...images });
-  await writeBackupFile(join(dir, CARRIED), { overwritten, into: containerId } satisfies Carried);
+  await writeJson(join(dir, CARRIED), { overwritten, into: containerId } satisfies Carried);
 }
 
 async function putAll(engine: DockerApi, view: ContainerView, layer: SavedLayer): Promise<void> {

@@ -1,16 +1,17 @@
 import { join } from 'node:path';
 import type Docker from 'dockerode';
+import { writeJson } from '../../../host/record-file.ts';
+import { readBackupFile } from '../../backup/backup-manifest.ts';
 import type { Endpoint } from '../api/container-inspect.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { isSolitary } from '../clone/clone-networks.ts';
-import { readBackupFile, writeBackupFile } from './container-backup.ts';
 
 const NAME = 'networks.json';
 
 /** Saves the definitions of the container's networks, which `compose down` and `network prune` remove once it stops. */
 export async function saveNetworks(engine: DockerApi, view: ContainerView, dir: string): Promise<void> {
   const networks = await Promise.all(endpointsOf(view).map(([name]) => engine.network(name)));
-  await writeBackupFile(
+  await writeJson(
     join(dir, NAME),
     networks.filter((network) => network !== null),
   );

@@ -1,7 +1,4 @@
-import { mkdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { replaceFile } from '../../../host/atomic-file.ts';
-import { readTextIfThere } from '../../../host/read-if-there.ts';
+import { readJson, writeStateJson } from '../../../host/record-file.ts';
 
 const KEPT_ENTRIES = 100;
 
@@ -25,8 +22,7 @@ export class ImageHistory {
   async add(id: string, checksum: string): Promise<void> {
     const known = await this.#read();
     if (known.some((image) => image.id === id && image.checksum === checksum)) return;
-    await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
-    await replaceFile(this.#path, `${JSON.stringify([...known, { id, checksum }].slice(-KEPT_ENTRIES))}\n`);
+    await writeStateJson(this.#path, [...known, { id, checksum }].slice(-KEPT_ENTRIES));
   }
 
   async checksumOf(id: string): Promise<string | null> {
@@ -38,6 +34,6 @@ export class ImageHistory {
   }
 
   async #read(): Promise<PastImage[]> {
-    return JSON.parse((await readTextIfThere(this.#path)) ?? '[]') as PastImage[];
+    return (await readJson<PastImage[]>(this.#path)) ?? [];
   }
 }

@@ -1,11 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { AgentError } from '../../../errors/agent-error.ts';
+import { pause } from '../../../host/timers.ts';
 import { type AcquireOptions, RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DockerApi } from '../api/docker-api.ts';
 import { DockerError, saidBy } from '../api/docker-error.ts';
-import type { PinnedImage } from '../api/image-reference.ts';
+import { type PinnedImage, pinnedReference } from '../api/image-reference.ts';
 import type { RegistryCredentials } from './registry-credentials.ts';
 
 /** Milliseconds. */
@@ -60,7 +60,7 @@ const TOO_MANY = /toomanyrequests|too many requests|rate limit|\b429\b/i;
  */
 export async function pullImage(pull: Pull): Promise<void> {
   const { image, backoff, options } = pull;
-  const name = `${image.repository}@${image.digest}`;
+  const name = pinnedReference(image);
   for (let tried = 1; ; tried++) {
     try {
       return await pullOnce(pull);
@@ -73,7 +73,8 @@ export async function pullImage(pull: Pull): Promise<void> {
       if (final !== undefined)
         throw new RuntimeError(final[1], `${name} can't be pulled: ${final[2]} (${said})`, { cause: error });
       if (tried >= backoff.tries) throw failed(name, `${tried} attempts failed`, error);
-      await pause(waitBeforeTry(tried, said, backoff), name, options.signal, error);
+      if (!(await pause(waitBeforeTry(tried, said, backoff), options.signal)))
+        throw failed(name, 'the timeout expired', error);
     }
   }
 }
@@ -81,7 +82,7 @@ export async function pullImage(pull: Pull): Promise<void> {
 async function pullOnce({ engine, image, credentials, options }: Pull): Promise<void> {
   const progress = new PullProgress(options.onProgress);
   await engine.call(
-    `pull ${image.repository}@${image.digest}`,
+    `pull ${pinnedReference(image)}`,
     options.signal,
     async (docker, { abortSignal }) => {
       const wanted = { fromImage: image.repository, tag: image.digest, abortSignal };
@@ -150,14 +151,6 @@ class PullProgress {
 function waitBeforeTry(tried: number, said: string, { firstMs, capMs, tooManyMs }: PullBackoff): number {
   const own = backoffMs({ firstMs, capMs, jitter: 0.5 }, tried - 1, Math.random());
   return TOO_MANY.test(said) ? Math.max(tooManyMs, own) : own;
-}
-
-async function pause(ms: number, name: string, signal: AbortSignal, last: unknown): Promise<void> {
-  try {
-    await sleep(ms, undefined, { signal });
-  } catch {
-    throw failed(name, 'the timeout expired', last); // the only way a timer fails is the signal
-  }
 }
 
 function failed(name: string, why: string, last: unknown): RuntimeError {

@@ -5,8 +5,7 @@ import {
   type WantedArtifact,
 } from '../../contract/runtime-adapter.ts';
 import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
-import { hasStatus } from '../api/docker-error.ts';
-import { parsePinned, registryOf, requirePinned, withoutTag } from '../api/image-reference.ts';
+import { parsePinned, pinnedReference, registryOf, requirePinned, withoutTag } from '../api/image-reference.ts';
 import { readableBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
 import type { ImageHistory } from './image-history.ts';
@@ -48,7 +47,7 @@ export class ImageStore {
     const image = requirePinned(artifact.url);
     const { engine, dockerConfig, backoff = DEFAULT_PULL_BACKOFF } = this.#settings;
     const credentials = await credentialsFor(registryOf(image.repository), dockerConfig);
-    const reference = `${image.repository}@${image.digest}`;
+    const reference = pinnedReference(image);
     await this.#record.during(reference, () => pullImage({ engine, image, credentials, backoff, options }));
     const pulled = await this.find(artifact);
     if (pulled !== null) return pulled;
@@ -68,7 +67,7 @@ export class ImageStore {
   async find(artifact: WantedArtifact): Promise<ArtifactHandle | null> {
     const pinned = parsePinned(artifact.url);
     if (pinned !== null && pinned.digest === artifact.checksum) {
-      const reference = `${pinned.repository}@${pinned.digest}`;
+      const reference = pinnedReference(pinned);
       if ((await this.#settings.engine.image(reference)) !== null) return handleOf(artifact, reference);
       // Docker names an image last. If the node ran it before, it is known by its id, but a container should show the name.
       if (await this.#record.isUnfinished(reference)) return null;
@@ -134,9 +133,7 @@ export class ImageStore {
   }
 
   async #byDigest(checksum: string): Promise<string | null> {
-    const images = await this.#settings.engine.call('list the images', null, (docker) =>
-      docker.listImages({ digests: true }),
-    );
+    const images = await this.#settings.engine.images();
     for (const { Id, RepoDigests } of images) {
       const named = (RepoDigests ?? []).find((reference) => parsePinned(reference)?.digest === checksum);
       if (named !== undefined) return named;
@@ -165,22 +162,14 @@ export class ImageStore {
 
   /** Never forced. If a container uses the image, Docker refuses, and the image stays on the host and in the record. */
   async #remove(reference: string): Promise<void> {
-    try {
-      await this.#settings.engine.call(`remove the image ${reference}`, null, (docker) =>
-        docker.getImage(reference).remove(),
-      );
-    } catch (error) {
-      if (hasStatus(error, 409)) return;
-      if (!hasStatus(error, 404)) throw error;
-    }
-    await this.#record.forget(reference);
+    if (await this.#settings.engine.removeImage(reference)) await this.#record.forget(reference);
   }
 }
 
 /** The name that a pull gives the image; empty if the URL is not pinned. */
 function referenceOf({ url }: WantedArtifact): string {
   const pinned = parsePinned(url);
-  return pinned === null ? '' : `${pinned.repository}@${pinned.digest}`;
+  return pinned === null ? '' : pinnedReference(pinned);
 }
 
 function handleOf(artifact: WantedArtifact, location: string): ArtifactHandle {

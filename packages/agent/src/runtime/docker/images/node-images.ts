@@ -75,11 +75,11 @@ export class NodeImages {
    * `compose up` and `docker run` look for it.
    */
   async nameForInstall({ backup: { container } }: KeptBackup, { artifact, location }: ArtifactHandle): Promise<string> {
-    const { builds } = this.#parts;
+    const { engine, builds } = this.#parts;
     const name = imageName(container);
     const leavesBuild = isRollback(artifact) && (await builds.checksumOf(container.Image)) !== null;
     if (name === null || !(leavesBuild || (await this.#buildId(artifact)) === location)) return location;
-    await builds.name(location, name);
+    await engine.tag(location, name);
     return name;
   }
 
@@ -91,7 +91,7 @@ export class NodeImages {
     const named = name === null ? null : await engine.image(name);
     if (name === null || named === null || named.Id === container.Image) return;
     const isWrapper = (await builds.checksumOf(named.Id)) ?? (await builds.checksumOf(container.Image));
-    if (isWrapper !== null && (await loadImage(engine, kept, signal))) await builds.name(container.Image, name);
+    if (isWrapper !== null && (await loadImage(engine, kept, signal))) await engine.tag(container.Image, name);
   }
 
   #buildId(artifact: WantedArtifact): Promise<string | null> {

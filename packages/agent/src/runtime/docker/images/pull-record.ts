@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { removeDurably, replaceFile } from '../../../host/atomic-file.ts';
 import { readTextIfThere } from '../../../host/read-if-there.ts';
+import { readJson, writeJson } from '../../../host/record-file.ts';
 
 /** The references that the agent itself has pulled, and the one whose pull has not ended. */
 export class PullRecord {
@@ -14,8 +15,7 @@ export class PullRecord {
   }
 
   async pulled(): Promise<string[]> {
-    const text = await readTextIfThere(this.#path);
-    return text === null ? [] : (JSON.parse(text) as string[]);
+    return (await readJson<string[]>(this.#path)) ?? [];
   }
 
   /** Records the reference first, so that an interrupted pull is finished or cleaned up. */
@@ -24,7 +24,7 @@ export class PullRecord {
     await replaceFile(this.#unfinishedPath, reference);
     try {
       const pulled = await this.pulled();
-      if (!pulled.includes(reference)) await this.#write([...pulled, reference]);
+      if (!pulled.includes(reference)) await writeJson(this.#path, [...pulled, reference]);
       await pull();
     } finally {
       await this.settle(reference);
@@ -43,10 +43,9 @@ export class PullRecord {
 
   async forget(reference: string): Promise<void> {
     await this.settle(reference);
-    await this.#write((await this.pulled()).filter((other) => other !== reference));
-  }
-
-  #write(pulled: readonly string[]): Promise<void> {
-    return replaceFile(this.#path, `${JSON.stringify(pulled)}\n`);
+    await writeJson(
+      this.#path,
+      (await this.pulled()).filter((other) => other !== reference),
+    );
   }
 }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { readTextIfThere } from '../../../host/read-if-there.ts';
+import { parseJson } from '../../../host/record-file.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 
 /** The credentials that Docker sends to a registry. */
@@ -61,12 +62,8 @@ async function readConfig(file: string): Promise<DockerConfig> {
 
 /** Null for anything else. The parser's error is dropped, because it quotes the text, which holds secrets. */
 function jsonObject(text: string): Record<string, unknown> | null {
-  try {
-    const value: unknown = JSON.parse(text.trim());
-    return typeof value === 'object' ? (value as Record<string, unknown> | null) : null;
-  } catch {
-    return null;
-  }
+  const value = parseJson<Record<string, unknown>>(text.trim());
+  return typeof value === 'object' ? value : null;
 }
 
 function decoded(auth: string, registry: string, file: string): RegistryCredentials {

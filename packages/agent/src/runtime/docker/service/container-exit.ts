@@ -1,8 +1,5 @@
-import { mkdir } from 'node:fs/promises';
 import { constants } from 'node:os';
-import { dirname } from 'node:path';
-import { replaceFile } from '../../../host/atomic-file.ts';
-import { readTextIfThere } from '../../../host/read-if-there.ts';
+import { readJson, writeStateJson } from '../../../host/record-file.ts';
 import { type ContainerEvent, eventsOfRun } from '../api/container-events.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { policyOf } from './restart-policy.ts';
@@ -62,21 +59,12 @@ export class ExitRecord {
     if (view.State.ExitCode === 0) return false;
     if (view.State.Error !== '') return hasCrashed(view, []);
     const run = `${view.Id} ${view.State.StartedAt}`;
-    const known = await this.#read().catch(() => null);
+    const known = await readJson<Partial<LastExit>>(this.#path).catch(() => null);
     if (known?.run === run && typeof known.crashed === 'boolean') return known.crashed;
     const events = await eventsOfRun(this.#engine, view).catch(() => null);
     const crashed = hasCrashed(view, events ?? []);
     if (events === null) return crashed;
-    await this.#write({ run, crashed }).catch(() => undefined);
+    await writeStateJson(this.#path, { run, crashed }).catch(() => undefined);
     return crashed;
-  }
-
-  async #read(): Promise<Partial<LastExit> | null> {
-    return JSON.parse((await readTextIfThere(this.#path)) ?? 'null');
-  }
-
-  async #write(exit: LastExit): Promise<void> {
-    await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
-    await replaceFile(this.#path, `${JSON.stringify(exit)}\n`);
   }
 }

@@ -1,6 +1,6 @@
 import type { RestartPolicy } from '../api/container-inspect.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
-import { hasStatus } from '../api/docker-error.ts';
+import { nullOnStatus } from '../api/docker-error.ts';
 import { neverRan } from './container-state.ts';
 import { isNo, NO_RESTART, policyOf, setRestartPolicy } from './restart-policy.ts';
 import type { ServiceRecord, ServiceRecordFile } from './service-record.ts';
@@ -25,7 +25,7 @@ export class ContainerHold {
       owedPolicy: null,
       processes,
     });
-    if (view !== null) await this.#setUnlessRemoved(view, NO_RESTART);
+    if (view !== null) await setRestartPolicy(this.#engine, view, NO_RESTART).catch(nullOnStatus(404));
   }
 
   /**
@@ -74,13 +74,5 @@ export class ContainerHold {
     const view = policy === undefined ? null : await this.#engine.container(this.#name);
     if (view !== null && policy !== undefined) await setRestartPolicy(this.#engine, view, policy);
     await this.#record.remove();
-  }
-
-  async #setUnlessRemoved(view: ContainerView, policy: RestartPolicy): Promise<void> {
-    try {
-      await setRestartPolicy(this.#engine, view, policy);
-    } catch (error) {
-      if (!hasStatus(error, 404)) throw error;
-    }
   }
 }

@@ -3,7 +3,7 @@ import type { HookCall, HookRunner } from '../../contract/hook-contract.ts';
 import { requireAllowed, withPaths } from '../../contract/hook-runner.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
-import { hasStatus } from '../api/docker-error.ts';
+import { nullOnStatus } from '../api/docker-error.ts';
 import { runContainer } from '../api/run-container.ts';
 import { HOOK_LABEL } from './instances.ts';
 import { stepContainer } from './step-container.ts';
@@ -49,13 +49,10 @@ export class ContainerHooks implements HookRunner {
     const stepName = this.#stepName(name);
     const left = await this.#engine.container(stepName);
     if (left === null || left.Config.Labels?.[HOOK_LABEL] !== this.#settings.container) return;
-    try {
-      await this.#engine.call(`remove the container ${stepName}`, null, (docker) =>
-        docker.getContainer(left.Id).remove({ force: true, v: true }),
-      );
-    } catch (error) {
-      if (!hasStatus(error, 404)) throw error; // already removed
-    }
+    const removal = this.#engine.call(`remove the container ${stepName}`, null, (docker) =>
+      docker.getContainer(left.Id).remove({ force: true, v: true }),
+    );
+    await removal.catch(nullOnStatus(404));
   }
 
   /** @returns its id */

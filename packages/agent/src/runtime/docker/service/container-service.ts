@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { isAlive, isSameProcess, type ProcessIdentity, readProcess } from '../../../host/process-table.ts';
+import { isSameProcess, type ProcessIdentity, readProcess, stillAlive } from '../../../host/process-table.ts';
+import { endedOrAborted } from '../../../host/timers.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../../contract/runtime-adapter.ts';
-import { errorLine } from '../../service/error-line.ts';
+import { errorLine, startFailed } from '../../service/error-line.ts';
 import { eventsOfRun } from '../api/container-events.ts';
 import { containerLog } from '../api/container-log.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
@@ -15,7 +16,7 @@ import type { Instances } from './instances.ts';
 import { isNo, policyOf, setRestartPolicy } from './restart-policy.ts';
 import type { ServiceRecord, ServiceRecordFile } from './service-record.ts';
 import { clearStaleNeighbours } from './stale-neighbour.ts';
-import { startFailed, watchStart } from './start-watch.ts';
+import { watchStart } from './start-watch.ts';
 import { stopOverrun } from './stop-overrun.ts';
 
 const POLL_MS = 50;
@@ -198,7 +199,7 @@ export class ContainerService {
 
   /** Refuses to start while another instance runs or may restart: two instances of a validator would double-sign. */
   async #requireFence({ state, record, view }: StatusSample): Promise<void> {
-    const left = await this.#living(record);
+    const left = await stillAlive(record.processes);
     if (state === 'stopping' || left.length > 0) {
       const pids = left.map(({ pid }) => pid).join(', ');
       throw fenceViolated(this.name, `an earlier instance is still running (pid ${pids || view?.State.Pid})`);
@@ -230,19 +231,14 @@ export class ContainerService {
   async #untilGone(signal: AbortSignal): Promise<StatusSample> {
     for (;;) {
       const found = await this.#look();
-      if (found.state !== 'stopping' && (await this.#living(found.record)).length === 0) return found;
+      if (found.state !== 'stopping' && (await stillAlive(found.record.processes)).length === 0) return found;
       signal.throwIfAborted();
       await sleep(POLL_MS);
     }
   }
 
-  async #living({ processes }: ServiceRecord): Promise<ProcessIdentity[]> {
-    const alive = await Promise.all(processes.map(isAlive));
-    return processes.filter((_, index) => alive[index]);
-  }
-
   async #with(record: ServiceRecord, main: ProcessIdentity | null): Promise<ProcessIdentity[]> {
-    const known = await this.#living(record);
+    const known = await stillAlive(record.processes);
     return main === null || known.some((other) => isSameProcess(main, other)) ? known : [...known, main];
   }
 
@@ -291,13 +287,4 @@ function fenceViolated(name: string, why: string): RuntimeError {
     'fence_violated',
     `${name} was not started: ${why}; wait until it has exited, or stop it manually`,
   );
-}
-
-/** Settles like `work`, or rejects when the signal aborts first. The work then continues. */
-function endedOrAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    work.then(resolve, reject);
-    if (signal.aborted) reject(signal.reason);
-    signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-  });
 }

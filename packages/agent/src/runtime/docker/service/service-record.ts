@@ -1,8 +1,7 @@
-import { mkdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { removeDurably, replaceFile } from '../../../host/atomic-file.ts';
+import { removeDurably } from '../../../host/atomic-file.ts';
 import { bootId, type ProcessIdentity } from '../../../host/process-table.ts';
 import { readTextIfThere } from '../../../host/read-if-there.ts';
+import { writeStateJson } from '../../../host/record-file.ts';
 import type { RestartPolicy } from '../api/container-inspect.ts';
 
 /** What the agent has done to a container, which Docker does not record. */
@@ -56,9 +55,7 @@ export class ServiceRecordFile {
   }
 
   async change(changes: Partial<ServiceRecord>): Promise<void> {
-    await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
-    const record = { ...(await this.read()), ...changes, bootId: await bootId() };
-    await replaceFile(this.#path, `${JSON.stringify(record)}\n`);
+    await writeStateJson(this.#path, { ...(await this.read()), ...changes, bootId: await bootId() });
   }
 
   async remove(): Promise<void> {

@@ -1,12 +1,8 @@
-import { execFile } from 'node:child_process';
+import { callProgram } from '../../../host/program-call.ts';
+import { shortId } from '../api/container-inspect.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 
 const COMMAND_MS = 5_000;
-
-interface BridgeAddress {
-  readonly bridge: string;
-  readonly address: string;
-}
 
 /**
  * Flushes the host's ARP entries for the container's addresses. Requests that arrive while the old container exits
@@ -15,26 +11,14 @@ interface BridgeAddress {
  */
 export async function clearStaleNeighbours(engine: DockerApi, { NetworkSettings }: ContainerView): Promise<void> {
   const endpoints = Object.values(NetworkSettings.Networks ?? {});
-  const found = await Promise.all(
+  await Promise.all(
     endpoints.map(async ({ NetworkID, IPAddress }) => {
-      if (typeof NetworkID !== 'string' || typeof IPAddress !== 'string' || IPAddress === '') return null;
-      const bridge = await bridgeOf(engine, NetworkID);
-      return bridge === null ? null : { bridge, address: IPAddress };
+      if (typeof NetworkID !== 'string' || typeof IPAddress !== 'string' || IPAddress === '') return;
+      const network = await engine.network(NetworkID);
+      if (network?.Driver !== 'bridge') return;
+      const bridge = network.Options?.['com.docker.network.bridge.name'] ?? `br-${shortId(NetworkID)}`;
+      const args = ['neigh', 'flush', 'to', IPAddress, 'dev', bridge];
+      await callProgram('ip', args, AbortSignal.timeout(COMMAND_MS)).catch(() => undefined); // the entry also expires
     }),
   );
-  await Promise.all(found.filter((entry): entry is BridgeAddress => entry !== null).map(flush));
-}
-
-async function bridgeOf(engine: DockerApi, networkId: string): Promise<string | null> {
-  const network = await engine.call(`inspect the network ${networkId}`, null, (docker) =>
-    docker.getNetwork(networkId).inspect(),
-  );
-  if (network.Driver !== 'bridge') return null;
-  return network.Options?.['com.docker.network.bridge.name'] ?? `br-${networkId.slice(0, 12)}`;
-}
-
-function flush({ bridge, address }: BridgeAddress): Promise<void> {
-  return new Promise((resolve) => {
-    execFile('ip', ['neigh', 'flush', 'to', address, 'dev', bridge], { timeout: COMMAND_MS }, () => resolve());
-  });
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RuntimeError, type StartOptions } from '../../contract/runtime-adapter.ts';
+import type { StartOptions } from '../../contract/runtime-adapter.ts';
+import { startFailed } from '../../service/error-line.ts';
 import type { ContainerView } from '../api/docker-api.ts';
 import { describeEnd } from './container-state.ts';
 
@@ -75,9 +76,4 @@ export async function watchStart(
     if (signal.aborted) throw startFailed(service, 'it did not become stable within the start timeout');
     await sleep(Math.min(POLL_MS, stableMs || POLL_MS));
   }
-}
-
-export function startFailed(service: string, cause: string, said?: string): RuntimeError {
-  const words = said === undefined ? '' : `; its output: ${said}`;
-  return new RuntimeError('start_failed', `${service} did not stay up: ${cause}${words}`);
 }

@@ -5,6 +5,7 @@ import { attributesOf, followLinks, removeDurably, replaceFile } from '../../../
 import { HostError } from '../../../host/host-error.ts';
 import { readBytesIfThere } from '../../../host/read-if-there.ts';
 import { requireReplaceable } from '../../../host/replaceable.ts';
+import { oneAtATime } from '../../../host/timers.ts';
 
 /** What an attempt changes in the operator's Compose files and Dockerfile, and what it cannot. */
 export interface SourcePlan {
@@ -45,14 +46,8 @@ export async function unwritable(changes: readonly FileChange[]): Promise<string
   }
 }
 
-let lastTurn: Promise<unknown> = Promise.resolve();
-
 /** Runs a read and write of the files alone, because the nodes of one host may be services of one project. */
-export function inTurn<T>(work: () => Promise<T>): Promise<T> {
-  const turn = lastTurn.then(work);
-  lastTurn = turn.catch(() => undefined); // its caller gets the error
-  return turn;
-}
+export const inTurn = oneAtATime();
 
 /** Reverts changes. @returns what could not be reverted, which must not keep the node down */
 export async function revertChanges(changes: readonly FileChange[]): Promise<readonly string[]> {

@@ -105,10 +105,7 @@ async function taggedImage(
   { url, checksum, definition }: DefinedArtifact,
   mayAsk: boolean,
 ): Promise<TaggedImage | null> {
-  const local =
-    url === '' && mayAsk
-      ? await engine.call('list the images', null, (docker) => docker.listImages({ digests: true }))
-      : [];
+  const local = url === '' && mayAsk ? await engine.images() : [];
   const reference =
     url || local.flatMap(({ RepoDigests }) => RepoDigests ?? []).find((one) => one.endsWith(`@${checksum}`));
   const pinned = parsePinned(reference ?? '');

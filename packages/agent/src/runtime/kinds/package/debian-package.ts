@@ -6,19 +6,14 @@ import { checksumOf, hashFile, hashFileIfThere } from '../../../host/file-hash.t
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { makeListable } from '../../../host/listable-directory.ts';
 import { resolveLinks } from '../../../host/resolve-links.ts';
+import { damagedBackup } from '../../backup/backup-manifest.ts';
 import { makePrivately } from '../../backup/private-copies.ts';
 import { reserveRewrite } from '../../backup/reserve-files.ts';
 import { type ArtifactHandle, type ReservedAttempt, RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type Inventory, identifyRelease, inventoryPath } from '../../tree/inventory.ts';
 import { stagingPaths } from '../../tree/staged-release.ts';
 import { lstatIfThere } from '../../tree/tree-entry.ts';
-import {
-  copiesOf,
-  damagedBackup,
-  type PackageBackup,
-  readReleaseBackup,
-  writeReleaseBackup,
-} from '../release-backup.ts';
+import { copiesOf, type PackageBackup, readReleaseBackup, writeReleaseBackup } from '../release-backup.ts';
 import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf } from '../trial-run.ts';
 import { requireStaged, verifyStaged } from '../verify-staged.ts';

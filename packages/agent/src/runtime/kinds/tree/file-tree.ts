@@ -4,6 +4,7 @@ import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
 import { isDiskFull } from '../../../host/disk-trouble.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { resolveLinks } from '../../../host/resolve-links.ts';
+import { damagedBackup } from '../../backup/backup-manifest.ts';
 import { type ArtifactHandle, type ReservedAttempt, RuntimeError } from '../../contract/runtime-adapter.ts';
 import { findLayout } from '../../cosmovisor/layout.ts';
 import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
@@ -23,7 +24,7 @@ import {
 } from '../../tree/staged-release.ts';
 import { switchTree } from '../../tree/switch-tree.ts';
 import { contentOf, entryOnDisk, isCode, lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
-import { damagedBackup, readReleaseBackup, type TreeBackup } from '../release-backup.ts';
+import { readReleaseBackup, type TreeBackup } from '../release-backup.ts';
 import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf } from '../trial-run.ts';
 import { requireStaged, verifyStaged } from '../verify-staged.ts';

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { resolveLinks } from '../../../host/resolve-links.ts';
+import { damagedBackup } from '../../backup/backup-manifest.ts';
 import { ownersOf, returnOwnership } from '../../backup/private-copies.ts';
 import { copyTree, firstDamaged, syncTree } from '../../tree/copy-tree.ts';
 import { markData } from '../../tree/protected-files.ts';
@@ -12,7 +13,7 @@ import {
   writeStaged,
 } from '../../tree/staged-release.ts';
 import { lstatIfThere } from '../../tree/tree-entry.ts';
-import { copiesOf, damagedBackup, type TreeBackup } from '../release-backup.ts';
+import { copiesOf, type TreeBackup } from '../release-backup.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 import { type Destination, stagingPlace } from './destination.ts';
 

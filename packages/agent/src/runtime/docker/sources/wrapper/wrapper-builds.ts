@@ -1,12 +1,10 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replaceFile } from '../../../../host/atomic-file.ts';
-import { readTextIfThere } from '../../../../host/read-if-there.ts';
+import { readJson, writeJson } from '../../../../host/record-file.ts';
 import { lastWords, runCommand } from '../../../../host/run-command.ts';
 import { RuntimeError } from '../../../contract/runtime-adapter.ts';
 import type { DockerApi, ImageView } from '../../api/docker-api.ts';
-import { hasStatus } from '../../api/docker-error.ts';
-import { type PinnedImage, withoutTag } from '../../api/image-reference.ts';
+import { type PinnedImage, pinnedReference } from '../../api/image-reference.ts';
 import { dockerfileOn, type Wrapper } from './wrapper.ts';
 
 const KEPT_BUILDS = 100;
@@ -53,11 +51,9 @@ export class WrapperBuilds {
   async build(wrapper: Wrapper, base: PinnedImage, signal: AbortSignal): Promise<string> {
     const { engine, folder, dockerConfig } = this.#settings;
     const { context, dockerfile, args, options } = wrapper.recipe;
-    const [tag, reference, copy] = [
-      this.#tagOf(base.digest),
-      `${base.repository}@${base.digest}`,
-      join(folder, 'Dockerfile'),
-    ];
+    const tag = this.#tagOf(base.digest);
+    const reference = pinnedReference(base);
+    const copy = join(folder, 'Dockerfile');
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await writeFile(copy, dockerfileOn(wrapper, reference), { mode: 0o600 });
     const buildArgs = Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`);
@@ -119,30 +115,13 @@ export class WrapperBuilds {
     if (latest !== undefined && latest.id !== id) await this.#write([...builds, { ...latest, id }]);
   }
 
-  /** Points one of the operator's tags at an image. */
-  async name(id: string, name: string): Promise<void> {
-    const repo = withoutTag(name);
-    const tag = name.slice(repo.length + 1) || 'latest';
-    await this.#settings.engine.call(`tag an image as ${name}`, null, (docker) =>
-      docker.getImage(id).tag({ repo, tag }),
-    );
-  }
-
   /** Ends the pending builds that `isDone` selects, and removes the agent's tag from those that are not `needed`. */
   async release(isDone: (checksum: string) => boolean, needed: ReadonlySet<string>): Promise<void> {
     const builds = await this.#read();
     if (builds.length === 0) return;
     await this.#write(builds.map((build) => (isDone(build.checksum) ? { ...build, pending: false } : build)));
     for (const checksum of new Set(builds.map((build) => build.checksum))) {
-      if (isDone(checksum) && !needed.has(checksum)) await this.#untag(this.#tagOf(checksum));
-    }
-  }
-
-  async #untag(tag: string): Promise<void> {
-    try {
-      await this.#settings.engine.call(`remove the image ${tag}`, null, (docker) => docker.getImage(tag).remove());
-    } catch (error) {
-      if (!hasStatus(error, 404) && !hasStatus(error, 409)) throw error; // gone already, or a container uses it
+      if (isDone(checksum) && !needed.has(checksum)) await this.#settings.engine.removeImage(this.#tagOf(checksum));
     }
   }
 
@@ -151,11 +130,11 @@ export class WrapperBuilds {
   }
 
   async #read(): Promise<Build[]> {
-    return JSON.parse((await readTextIfThere(join(this.#settings.folder, 'builds.json'))) ?? '[]') as Build[];
+    return (await readJson<Build[]>(join(this.#settings.folder, 'builds.json'))) ?? [];
   }
 
   #write(builds: readonly Build[]): Promise<void> {
-    return replaceFile(join(this.#settings.folder, 'builds.json'), `${JSON.stringify(builds.slice(-KEPT_BUILDS))}\n`);
+    return writeJson(join(this.#settings.folder, 'builds.json'), builds.slice(-KEPT_BUILDS));
   }
 }
 
