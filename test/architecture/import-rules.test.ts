@@ -84,7 +84,7 @@ it.each([
   ...[
     ['upgrade/actions/planted.ts', '../../runtime/systemd/systemd-adapter.ts'],
     ['runtime/docker/planted.ts', '../systemd/systemctl.ts'],
-    ['runtime/planted.ts', './process/process-service.ts'],
+    ['runtime/planted.ts', './process/process-adapter.ts'],
     ['heartbeat.ts', './runtime/systemd/unit-log.ts'],
   ].map(([file, from]) => [`agent/src/${file}`, `import { x } from '${from}';`, 'only the wiring imports adapters']),
 ])('a forbidden import planted in %s is found: %s', (file = '', line = '', rule) => {

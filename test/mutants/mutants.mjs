@@ -11,7 +11,7 @@ export const MUTANTS = [
   {
     name: 'second-instance-started',
     guarantee: 'A node is not started while an earlier instance is still running.',
-    file: `${AGENT}/runtime/process/process-service.ts`,
+    file: `${AGENT}/runtime/process/process-adapter.ts`,
     find: 'if (!isUp) await this.#requireFence(processes);',
     replace: '',
     test: `${AGENT}/runtime/process/process-adapter.test.ts`,

@@ -1,17 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
-import { hostname } from 'node:os';
-import type { MessageInitShape } from '@bufbuild/protobuf';
-import { type Command, type CommandResult, type HelloSchema, Operation } from '@hoodcloud/contracts/wire/agent-v1';
+import { type Command, type CommandResult, Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { Logger } from 'pino';
-import { adapterFor, type SharedByAdapters } from '../components/component-adapters.ts';
+import { componentFor, type SharedByAdapters } from '../components/component-adapters.ts';
 import { checkpointsFor } from '../components/component-checkpoints.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { hostStateDir } from '../config/host-nodes.ts';
-import { AGENT_VERSION } from '../connection/agent-version.ts';
 import { CommandRouter } from '../connection/command-router.ts';
-import { openChannel, platform } from '../connection/gateway-channel.ts';
+import { openChannel, thisHost } from '../connection/gateway-channel.ts';
 import { GatewayClient } from '../connection/gateway-client.ts';
 import { gatewayFiles } from '../connection/gateway-files.ts';
 import { Heartbeat } from '../connection/heartbeat.ts';
@@ -22,7 +19,7 @@ import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { bootId } from '../host/process-table.ts';
 import { canChange, differencesNow, type HostWatch } from '../host-changes/host-watch.ts';
 import { LocalRollback } from '../local-cli/rollback/local-rollback.ts';
-import { SocketServer } from '../local-cli/rollback/socket-server.ts';
+import { serveLocalSocket } from '../local-cli/rollback/socket-server.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
 import { NodeRotation } from '../readiness/node-rotation.ts';
 import { CommandCredentials } from '../runtime/artifacts/download/command-credentials.ts';
@@ -39,7 +36,7 @@ import { ContactLog } from '../state/gateway-contact.ts';
 import { expireCheckpoints } from '../upgrade/checkpoint-expiry.ts';
 import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import { haltNoticeReader } from '../upgrade/fork/halt-notice.ts';
-import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { AttemptStore, logQuarantine } from '../upgrade/record/attempt-store.ts';
 import { ActivationWatch } from '../upgrade/staging/activation-watch.ts';
 import { StagedCommands } from '../upgrade/staging/staged-commands.ts';
 import { notSwapped, otherPlan, Staging } from '../upgrade/staging/staging.ts';
@@ -97,22 +94,15 @@ export async function openNode(config: AgentConfig, host: HostParts, log: Logger
 
 async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, log: Logger) {
   const components = config.components.map((component) => {
-    const node = {
-      dataDir: component.data_dir,
-      backupHome: component.backup_dir,
-      runtime: adapterFor(config, component, shared),
-    };
+    const node = componentFor(config, component, shared);
     return {
       ...node,
-      binaryName: component.binary_name,
       checkpoints: checkpointsFor(config, component),
       needsPreparing: mayPrepare(config, component),
       probes: new ComponentProbes(component),
       ...(canChange(component) && { hostDifferences: () => differencesNow(config, component) }),
       // The agent has no height, so its own log would be searched for as long as it runs.
-      ...(!isOwnComponent(component) && {
-        haltNotice: haltNoticeReader({ ...node, binaryName: component.binary_name }),
-      }),
+      ...(!isOwnComponent(component) && { haltNotice: haltNoticeReader(node) }),
     };
   });
   for (const { binaryName, runtime, needsPreparing, dataDir } of components) {
@@ -140,9 +130,7 @@ interface PreparedNode {
 async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: AbortSignal): Promise<void> {
   const { config, credential, components } = node;
   const { shared, restartGate: gate } = host;
-  const store = await AttemptStore.open(config.state_dir, (path, error) =>
-    log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
-  );
+  const store = await AttemptStore.open(config.state_dir, logQuarantine(log));
   const router = new CommandRouter({
     store,
     log,
@@ -209,7 +197,12 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     log,
     listener: {
       hello: async () => ({
-        ...(await hello(nonce, host.label, heartbeat, router)),
+        ...thisHost(),
+        instanceNonce: nonce,
+        bootId: await bootId(),
+        host: host.label,
+        components: await heartbeat.reports(),
+        openAttemptIds: router.openAttemptIds(),
         agentChecksum: host.agentChecksum,
         observeOnly,
       }),
@@ -265,11 +258,11 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   const activated = activations.run(signal);
   for (const recovery of recoveries) void recovery.run(signal);
   for (const component of components) void expireCheckpoints(environment, component, signal);
-  const byHand = await SocketServer.open(config.state_dir, hand, log);
+  const closeSocket = await serveLocalSocket(config.state_dir, hand, log);
   log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'agent started');
   await client.run(signal);
   await activated;
-  byHand.close();
+  closeSocket();
   heartbeat.end();
   await rotation.close();
   await contact.settled();
@@ -278,22 +271,4 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
 /** Only an upgrade or a rollback changes what runs. A confirmation or staging does not affect the health check. */
 function changesNode({ operation }: CommandResult): boolean {
   return operation === Operation.UPGRADE || operation === Operation.COMPENSATE;
-}
-
-async function hello(
-  instanceNonce: string,
-  host: string,
-  heartbeat: Heartbeat,
-  router: CommandRouter,
-): Promise<MessageInitShape<typeof HelloSchema>> {
-  return {
-    instanceNonce,
-    bootId: await bootId(),
-    agentVersion: AGENT_VERSION,
-    hostname: hostname(),
-    host,
-    platform: platform(),
-    components: await heartbeat.reports(),
-    openAttemptIds: router.openAttemptIds(),
-  };
 }

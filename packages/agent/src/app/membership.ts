@@ -13,8 +13,7 @@ import { backupRoot } from '../runtime/backup/backup-root.ts';
 import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
 import { agentComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import { type AgentCredential, forgetCredential, loadCredential, storeCredential } from '../state/agent-credential.ts';
-import { openOperations } from '../upgrade/record/attempt-record.ts';
-import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { AttemptStore, attemptInProgress } from '../upgrade/record/attempt-store.ts';
 import { mayPrepare } from './observe-mode.ts';
 
 /**
@@ -129,8 +128,7 @@ async function abandonOwn(config: AgentConfig): Promise<void> {
 }
 
 export async function refuseWhileOpen(stateDir: string): Promise<void> {
-  const store = await AttemptStore.open(stateDir, () => undefined);
-  const open = (await store.list()).find((record) => openOperations(record).length > 0);
+  const open = await attemptInProgress(stateDir);
   if (open === undefined) return;
   throw new AgentError(
     'upgrade_open',

@@ -2,7 +2,6 @@ import { create } from '@bufbuild/protobuf';
 import {
   type Command,
   type CommandResult,
-  Operation,
   type Preflight,
   type PreflightResult,
   PreflightResultSchema,
@@ -10,17 +9,15 @@ import {
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
-import { openOperations } from '../upgrade/record/attempt-record.ts';
-import { refusal } from '../upgrade/record/attempt-result.ts';
-import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { addressOf, refusal } from '../upgrade/record/attempt-result.ts';
+import { attemptInProgress } from '../upgrade/record/attempt-store.ts';
 import { StagedCommands } from '../upgrade/staging/staged-commands.ts';
 
 const REFUSED = { code: 'observe_only', message: messageOf(reason('node_observe_only')) };
 
 /** The answer to every command in observe mode, whatever its type and operation. */
-export function refuseCommand({ commandId, upgrade }: Command): CommandResult {
-  const operation = upgrade?.operation ?? Operation.UNSPECIFIED;
-  return refusal({ commandId, attemptId: upgrade?.attemptId ?? '', operation }, REFUSED);
+export function refuseCommand(command: Command): CommandResult {
+  return refusal(addressOf(command), REFUSED);
 }
 
 /** A plan's checks may write temporary files and run binaries, so they are refused too. */
@@ -41,8 +38,7 @@ export function mayPrepare({ observe }: AgentConfig, { runtime }: ComponentConfi
  * @throws AgentError `invalid_config`
  */
 export async function requireNothingUnderWay({ state_dir }: AgentConfig): Promise<void> {
-  const records = await AttemptStore.look(state_dir, () => undefined).list();
-  const open = records.find((record) => openOperations(record).length > 0);
+  const open = await attemptInProgress(state_dir);
   const staged = (await (await StagedCommands.open(state_dir)).list()).find((one) => one.expiresAtMs === undefined);
   const work = open ?? staged;
   if (work === undefined) return;

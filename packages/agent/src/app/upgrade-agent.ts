@@ -1,6 +1,6 @@
 import type { CommandResult } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
-import { adapterFor, type SharedByAdapters, sharedByAdapters } from '../components/component-adapters.ts';
+import { componentFor, type SharedByAdapters, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { gatewayFiles } from '../connection/gateway-files.ts';
 import { AgentError } from '../errors/agent-error.ts';
@@ -11,7 +11,7 @@ import { Handovers } from '../self-upgrade/handover.ts';
 import { agentComponent, upgradingNode } from '../self-upgrade/own-component.ts';
 import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import type { Component } from '../upgrade/executor/component.ts';
-import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { AttemptStore, logQuarantine } from '../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 
 /**
@@ -25,9 +25,7 @@ export async function upgradeAgent(host: AgentConfig, log: Logger): Promise<void
   const lock = await lockProcess(`self-upgrade ${host.state_dir}`);
   if (lock === null) throw new AgentError('already_running', 'the agent of this host is already being upgraded');
   try {
-    const store = await AttemptStore.open(config.state_dir, (path, error) =>
-      log.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
-    );
+    const store = await AttemptStore.open(config.state_dir, logQuarantine(log));
     const component = agentUpgradeTarget(config, { ...sharedByAdapters(), gateway: gatewayFiles(config) });
     await carryOut(orders, store, component, log);
   } finally {
@@ -37,9 +35,7 @@ export async function upgradeAgent(host: AgentConfig, log: Logger): Promise<void
 
 /** The agent, as the executor needs it. */
 export function agentUpgradeTarget(config: AgentConfig, shared: SharedByAdapters): Component {
-  const own = agentComponent(config);
-  const runtime = adapterFor(config, own, shared);
-  return { binaryName: own.binary_name, dataDir: own.data_dir, backupHome: own.backup_dir, runtime };
+  return componentFor(config, agentComponent(config), shared);
 }
 
 async function carryOut(orders: Handovers, store: AttemptStore, component: Component, log: Logger): Promise<void> {

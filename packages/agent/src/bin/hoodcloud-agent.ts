@@ -138,8 +138,8 @@ program
   .command(SUPERVISE, { hidden: true })
   .argument('<folder>')
   .action(async (folder: string) => {
-    const { runSupervisor } = await import('../runtime/process/run-supervisor.ts');
-    await runSupervisor(folder);
+    const { Supervisor } = await import('../runtime/process/supervisor.ts');
+    await Supervisor.run(folder);
   });
 
 function agentLog(): Logger {

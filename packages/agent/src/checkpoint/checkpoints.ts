@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { removeFolderIfEmpty } from '../host/atomic-file.ts';
 import { isDiskFull } from '../host/disk-trouble.ts';
+import { inTurnOf } from '../host/timers.ts';
 import {
   bytesOf,
   type CheckpointPlan,
@@ -224,13 +225,6 @@ export class Checkpoints {
 
   /** The sweep runs beside upgrades, so work on one checkpoint is serialized. */
   async #inTurn<T>(attemptId: string, work: (record: CheckpointRecord | null) => Promise<T>): Promise<T> {
-    const run = async (): Promise<T> => work(await this.find(attemptId));
-    const turn = (this.#turns.get(attemptId) ?? Promise.resolve()).then(run, run);
-    this.#turns.set(attemptId, turn);
-    try {
-      return await turn;
-    } finally {
-      if (this.#turns.get(attemptId) === turn) this.#turns.delete(attemptId);
-    }
+    return inTurnOf(this.#turns, attemptId, async () => work(await this.find(attemptId)));
   }
 }

@@ -1,11 +1,12 @@
 import { constants, linkSync, unlinkSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf } from '../errors/agent-error.ts';
-import { syncFolder } from '../host/atomic-file.ts';
+import { nullOn, orNullOn } from '../errors/agent-error.ts';
+import { syncFolder, withFile } from '../host/atomic-file.ts';
 import { callProgram } from '../host/program-call.ts';
+import { mountPoints } from '../host/replaceable.ts';
 import { inDirectories, lstatIfThere, mirrorDirectory, removeTree, runTool } from './pinned-directory.ts';
-import { type DataDirectory, type DataFile, forEachFile, type Listing, mountPoints, type Volume } from './survey.ts';
+import { type DataDirectory, type DataFile, forEachFile, type Listing, type Volume } from './survey.ts';
 
 /** A file that changed within this time is probably still being written, so it is copied after the stop. */
 const QUIET_MS = 60_000;
@@ -121,13 +122,9 @@ export class SavedTree {
     if (!isStopped && !lstatIfThere(live)) return [];
     return inDirectories(live, join(this.#target, path), async (from, to) => {
       await forEachFile([...stale.keys()], (name) => unlinkSync(`${to}/${name}`), signal);
-      const link = ({ name }: DataFile): void => {
-        try {
-          linkSync(`${from}/${name}`, `${to}/${name}`);
-        } catch (error) {
-          if (isStopped || errnoOf(error) !== 'ENOENT') throw error; // compacted since the survey
-        }
-      };
+      const compacted = isStopped ? [] : ['ENOENT']; // since the survey
+      const link = ({ name }: DataFile): unknown =>
+        orNullOn(compacted, () => linkSync(`${from}/${name}`, `${to}/${name}`));
       await forEachFile(
         due.filter((file) => this.#isLinked(file)),
         link,
@@ -194,10 +191,6 @@ export class SavedTree {
 
 /** A symlink is flushed with its directory, and a file that has vanished needs nothing. */
 async function flush(path: string): Promise<void> {
-  try {
-    const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    await file.sync().finally(() => file.close());
-  } catch (error) {
-    if (errnoOf(error) !== 'ELOOP' && errnoOf(error) !== 'ENOENT') throw error;
-  }
+  const opening = open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  await withFile(opening, (file) => file.sync()).catch(nullOn('ELOOP', 'ENOENT'));
 }

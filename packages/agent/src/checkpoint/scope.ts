@@ -1,7 +1,9 @@
-import { closeSync, constants, openSync, readSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { basename, join } from 'node:path';
 import { isKeyOrSigningState } from '@hoodcloud/domain/node/key-files';
-import { errnoOf } from '../errors/agent-error.ts';
+import { orNullOn } from '../errors/agent-error.ts';
+import { firstBytes } from '../host/file-type.ts';
+import { NOT_THERE } from '../host/read-if-there.ts';
 import { resolveLinks } from '../host/resolve-links.ts';
 
 /** What a checkpoint may save and restore. Paths are relative to `dataDir`, and `*` matches within a name. */
@@ -90,15 +92,5 @@ export function withNodeConfig(scope: Scope): Scope {
 
 /** Empty if the file is not there. */
 function beginningOf(path: string, bytes: number): string {
-  let fd: number | null = null;
-  try {
-    fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    const buffer = Buffer.allocUnsafe(bytes);
-    return buffer.toString('utf8', 0, readSync(fd, buffer));
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return '';
-    throw error;
-  } finally {
-    if (fd !== null) closeSync(fd);
-  }
+  return orNullOn([...NOT_THERE, 'ESPIPE'], () => firstBytes(path, bytes, constants.O_NOFOLLOW))?.toString() ?? '';
 }

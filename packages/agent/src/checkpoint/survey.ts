@@ -1,8 +1,9 @@
-import { readFileSync, type Stats } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { setImmediate as breathe } from 'node:timers/promises';
 import { AgentError } from '../errors/agent-error.ts';
 import { namesInFolder } from '../host/read-if-there.ts';
+import { mountPoints } from '../host/replaceable.ts';
 import { isWithin, resolveLinks } from '../host/resolve-links.ts';
 import { lstatIfThere } from './pinned-directory.ts';
 import {
@@ -218,15 +219,4 @@ class Walk {
 /** A file may vanish while the node runs. One whose name is not UTF-8 only seems to. */
 function requireReadableName(directory: string, name: string): void {
   if (name.includes('\uFFFD')) throw new AgentError('no_checkpoint', `a file name in ${directory} is not UTF-8`);
-}
-
-/** A bind mount has the device number of its source, so only this list shows it. */
-export function mountPoints(): ReadonlySet<string> {
-  const decode = (path: string): string =>
-    path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
-  return new Set(
-    readFileSync('/proc/self/mountinfo', 'utf8')
-      .split('\n')
-      .map((line) => decode(line.split(' ')[4] ?? '')),
-  );
 }

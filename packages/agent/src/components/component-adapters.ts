@@ -8,10 +8,10 @@ import { DockerApi } from '../runtime/docker/api/docker-api.ts';
 import { DockerAdapter } from '../runtime/docker/docker-adapter.ts';
 import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
 import { Systemctl } from '../runtime/systemd/systemctl.ts';
-import { SystemdAdapter, type SystemdComponent } from '../runtime/systemd/systemd-adapter.ts';
-import type { SystemdParts } from '../runtime/systemd/systemd-service.ts';
+import { SystemdAdapter } from '../runtime/systemd/systemd-adapter.ts';
 import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
+import type { Component } from '../upgrade/executor/component.ts';
 import { unitsOfRelease } from './release-units.ts';
 
 /** Shared by all adapters of one agent, so that a file is hashed once and daemon-reloads run one at a time. */
@@ -50,38 +50,14 @@ export function adapterFor(config: AgentConfig, component: ComponentConfig, shar
     releaseFiles: component.release_files ?? [],
     allowPackages: component.allow_packages ?? false,
   };
-  switch (runtime.type) {
-    case 'systemd':
-      return systemdAdapter(
-        config,
-        component,
-        {
-          ...files,
-          unit: runtime.unit,
-          releaseUnits: unitsOfRelease(config, component).map(({ user, ...unit }) => ({
-            ...unit,
-            systemctl: shared.systemctl.forUser(user),
-          })),
-        },
-        {
-          ...shared,
-          systemctl: shared.systemctl.forUser(runtime.user),
-        },
-      );
-    case 'process':
-      return new ProcessAdapter(
-        { ...files, binaryName: component.binary_name, runtime, stateDir: config.state_dir },
-        shared,
-      );
+  if (runtime.type === 'process') {
+    return new ProcessAdapter(
+      { ...files, binaryName: component.binary_name, runtime, stateDir: config.state_dir },
+      shared,
+    );
   }
-}
-
-function systemdAdapter(
-  config: AgentConfig,
-  component: ComponentConfig,
-  unit: SystemdComponent,
-  parts: SystemdParts,
-): RuntimeAdapter {
+  const unit = { ...files, unit: runtime.unit, releaseUnits: unitsOfRelease(config, component, shared.systemctl) };
+  const parts = { ...shared, systemctl: shared.systemctl.forUser(runtime.user) };
   if (!isOwnComponent(component)) return new SystemdAdapter(unit, parts);
   return new AgentAdapter(unit, parts, { node: config.state_dir, host: hostStateDir(config) });
 }
@@ -106,4 +82,10 @@ function dockerAdapter(config: AgentConfig, component: ContainerComponentConfig,
 
 function runsInContainer(component: ComponentConfig): component is ContainerComponentConfig {
   return component.runtime.type === 'docker';
+}
+
+/** What an upgrade or a rollback needs of a component. */
+export function componentFor(config: AgentConfig, component: ComponentConfig, shared: SharedByAdapters): Component {
+  const { binary_name: binaryName, data_dir: dataDir, backup_dir: backupHome } = component;
+  return { binaryName, dataDir, backupHome, runtime: adapterFor(config, component, shared) };
 }

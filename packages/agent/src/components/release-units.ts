@@ -1,27 +1,24 @@
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
-
-/** A systemd unit as agent.yaml describes it. */
-export interface ConfiguredUnit {
-  readonly unit: string;
-  /** Whose service manager runs it; null for the system's. */
-  readonly user: string | null;
-  readonly dataDir: string;
-}
+import type { Systemctl } from '../runtime/systemd/systemctl.ts';
+import type { ReleaseUnit } from '../runtime/systemd/systemd-adapter.ts';
 
 /**
  * The units that run a component's release, in start order: its own and its `additional_units`, and those of the
  * node's other components with the same `install_path`. Replacing the file upgrades them all, whichever was named.
  */
-export function unitsOfRelease({ components }: AgentConfig, component: ComponentConfig): ConfiguredUnit[] {
+export function unitsOfRelease(
+  { components }: AgentConfig,
+  component: ComponentConfig,
+  system: Systemctl,
+): ReleaseUnit[] {
   const sharing = components.filter(({ install_path }) => install_path === component.install_path);
-  const units = (sharing.includes(component) ? sharing : [component]).flatMap(unitsOf);
+  const units = (sharing.includes(component) ? sharing : [component]).flatMap(({ runtime, data_dir }) => {
+    if (runtime.type !== 'systemd') return [];
+    const systemctl = system.forUser(runtime.user);
+    const listed = [{ unit: runtime.unit, data_dir }, ...(runtime.additional_units ?? [])];
+    return listed.map((entry) => ({ unit: entry.unit, systemctl, dataDir: entry.data_dir ?? data_dir }));
+  });
   return units.filter(
-    ({ unit, user }, index) => units.findIndex((other) => other.unit === unit && other.user === user) === index,
+    (one) => units.find(({ unit, systemctl }) => unit === one.unit && systemctl === one.systemctl) === one,
   );
-}
-
-function unitsOf({ runtime, data_dir }: ComponentConfig): ConfiguredUnit[] {
-  if (runtime.type !== 'systemd') return [];
-  const listed = [{ unit: runtime.unit, data_dir }, ...(runtime.additional_units ?? [])];
-  return listed.map((entry) => ({ unit: entry.unit, user: runtime.user, dataDir: entry.data_dir ?? data_dir }));
 }

@@ -3,11 +3,14 @@ import { create } from '@bufbuild/protobuf';
 import { type ChannelCredentials, type ChannelOptions, Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import type { EnrollRequest, EnrollResponse, JoinResponse, NodeStanding } from '@hoodcloud/contracts/wire/agent-v1';
 import {
+  type EnrollRequest,
   EnrollRequestSchema,
+  type EnrollResponse,
   IdentifyRequestSchema,
   JoinRequestSchema,
+  type JoinResponse,
+  type NodeStanding,
   type ReportNodeRequest,
   ReportNodeRequestSchema,
   type ReportNodeResponse,
@@ -45,14 +48,8 @@ async function channelCredentials({ tls }: ControlPlaneConfig): Promise<ChannelC
   return credentials.createSsl(ca ?? null, key ?? null, cert ?? null);
 }
 
-async function readPem(file: string | null): Promise<Buffer | null> {
-  return file === null ? null : Buffer.from(await readTextFile(file));
-}
-
-/** The operating system and architecture, with Go's names. */
-export function platform(): { os: string; arch: string } {
-  const arch = process.arch === 'x64' ? 'amd64' : process.arch;
-  return { os: process.platform, arch };
+export async function readPem(file: string | null): Promise<Buffer | undefined> {
+  return file === null ? undefined : Buffer.from(await readTextFile(file));
 }
 
 /**
@@ -108,8 +105,9 @@ export function reportNode(
   return call(controlPlane, agentGatewayService.reportNode, request, ENROLL_TIMEOUT_MS);
 }
 
-function thisHost() {
-  return { hostname: hostname(), agentVersion: AGENT_VERSION, platform: platform() };
+export function thisHost(): { hostname: string; agentVersion: string; platform: { os: string; arch: string } } {
+  const arch = process.arch === 'x64' ? 'amd64' : process.arch; // as manifests name it
+  return { hostname: hostname(), agentVersion: AGENT_VERSION, platform: { os: process.platform, arch } };
 }
 
 interface UnaryMethod<Request, Response> {

@@ -1,7 +1,7 @@
 import { fstatSync, realpathSync, statSync } from 'node:fs';
 import { type FileHandle, open, rename, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf, nullOn, orNullOn } from '../errors/agent-error.ts';
+import { nullOn, orNullOn } from '../errors/agent-error.ts';
 import { isDiskFull } from './disk-trouble.ts';
 import { copyAttributes } from './extended-attributes.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
@@ -40,22 +40,18 @@ export async function replaceFile(
     const temp = tempBeside(target);
     const bytes = Buffer.byteLength(content);
     const fill = async (file: FileHandle, isSpare = false) => {
-      try {
-        await file.writeFile(content);
-        if (isSpare) await file.truncate(bytes);
-        if (attributes === 'all_of_replaced' && old !== null) await copyAttributes(target, temp);
-        else await applyAttributes(file, given ?? old ?? { mode: NEW_FILE_MODE });
-        await file.sync();
-      } finally {
-        await file.close();
-      }
+      await file.writeFile(content);
+      if (isSpare) await file.truncate(bytes);
+      if (attributes === 'all_of_replaced' && old !== null) await copyAttributes(target, temp);
+      else await applyAttributes(file, given ?? old ?? { mode: NEW_FILE_MODE });
+      await file.sync();
     };
     try {
       try {
-        await fill(await openNew(temp));
+        await withFile(openNew(temp), fill);
       } catch (error) {
         if (!isDiskFull(error) || !(await takeSpare(temp, bytes))) throw error;
-        await fill(await open(temp, 'r+'), true);
+        await withFile(open(temp, 'r+'), (spare) => fill(spare, true));
       }
       await renameDurably(temp, target);
     } catch (error) {
@@ -67,13 +63,10 @@ export async function replaceFile(
 
 /** Replaces a file of this name that a crash left behind. */
 async function openNew(temp: string): Promise<FileHandle> {
-  try {
-    return await open(temp, 'wx', 0o600);
-  } catch (error) {
-    if (errnoOf(error) !== 'EEXIST') throw error;
-    await rm(temp, { force: true });
-    return open(temp, 'wx', 0o600);
-  }
+  const file = await open(temp, 'wx', 0o600).catch(nullOn('EEXIST'));
+  if (file !== null) return file;
+  await rm(temp, { force: true });
+  return open(temp, 'wx', 0o600);
 }
 
 /** Owner, group, permission bits and time of a file; null when it isn't there. */

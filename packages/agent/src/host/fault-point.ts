@@ -32,10 +32,5 @@ export function faultPointFromEnvironment(env: NodeJS.ProcessEnv): FaultPoint {
 }
 
 function wasReached(file: string, name: string): boolean {
-  return (
-    existsSync(file) &&
-    readFileSync(file, 'utf8')
-      .split('\n')
-      .some((line) => line.startsWith(`${name} `))
-  );
+  return existsSync(file) && `\n${readFileSync(file, 'utf8')}`.includes(`\n${name} `);
 }

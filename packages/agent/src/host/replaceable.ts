@@ -1,5 +1,5 @@
-import { constants } from 'node:fs';
-import { access, readFile } from 'node:fs/promises';
+import { constants, readFileSync } from 'node:fs';
+import { access } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errnoOf } from '../errors/agent-error.ts';
 import { explainingHostErrors, HostError } from './host-error.ts';
@@ -19,7 +19,7 @@ export async function requireReplaceable(path: string): Promise<void> {
     );
   }
   await explainingHostErrors(`replace ${path}`, () => access(dirname(path), constants.W_OK | constants.X_OK));
-  if (!(await mountPoints()).has(path)) return;
+  if (!mountPoints().has(path)) return;
   throw new HostError('is_mount_point', `${path} can't be replaced, it is a mount point: mount its directory instead`);
 }
 
@@ -33,9 +33,9 @@ async function isImmutable(path: string): Promise<boolean> {
   }
 }
 
-async function mountPoints(): Promise<Set<string>> {
-  const lines = (await readFile('/proc/self/mountinfo', 'utf8')).trim().split('\n');
-  const plain = (text: string) =>
-    text.replace(/\\(\d{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
-  return new Set(lines.map((line) => plain(line.split(' ')[4] ?? '')));
+export function mountPoints(): ReadonlySet<string> {
+  const decode = (path: string): string =>
+    path.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
+  const lines = readFileSync('/proc/self/mountinfo', 'utf8').trim().split('\n');
+  return new Set(lines.map((line) => decode(line.split(' ')[4] ?? '')));
 }

@@ -1,6 +1,6 @@
 import { readlinkSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { errnoOf } from '../errors/agent-error.ts';
+import { orNullOn } from '../errors/agent-error.ts';
 
 const MAX_LINKS = 40;
 
@@ -9,18 +9,11 @@ const MAX_LINKS = 40;
  * links dangling, and the agent must still find where they point.
  */
 export function resolveLinks(path: string, linksLeft = MAX_LINKS): string {
-  try {
-    return realpathSync.native(path);
-  } catch (error) {
-    if (!['ENOENT', 'ENOTDIR'].includes(errnoOf(error) ?? '') || linksLeft === 0) throw error;
-  }
+  const real = orNullOn(linksLeft === 0 ? [] : ['ENOENT', 'ENOTDIR'], () => realpathSync.native(path));
+  if (real !== null) return real;
   const inParent = join(resolveLinks(dirname(path), linksLeft), basename(path));
-  try {
-    return resolveLinks(resolve(dirname(inParent), readlinkSync(inParent)), linksLeft - 1);
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'EINVAL'].includes(errnoOf(error) ?? '')) return inParent;
-    throw error;
-  }
+  const target = (): string => resolveLinks(resolve(dirname(inParent), readlinkSync(inParent)), linksLeft - 1);
+  return orNullOn(['ENOENT', 'ENOTDIR', 'EINVAL'], target) ?? inParent;
 }
 
 /** Whether `path` is `directory` or below it. Both must be normalized. */

@@ -21,7 +21,7 @@ export function untilTick(intervalMs: number): number {
 }
 
 /** Settles like `work`, or rejects when the signal aborts first. The work then continues. */
-export function endedOrAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
+export function endedOrAborted(work: Promise<unknown>, signal: AbortSignal): Promise<unknown> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);
     if (signal.aborted) reject(signal.reason);
@@ -42,4 +42,11 @@ export function oneAtATime(): <T>(work: () => Promise<T>) => Promise<T> {
     last = turn.catch(() => undefined);
     return turn;
   };
+}
+
+/** Like `oneAtATime`, with a queue for each key. `queues` has the keys whose work is unfinished. */
+export function inTurnOf<T>(queues: Map<string, Promise<unknown>>, key: string, work: () => Promise<T>): Promise<T> {
+  const turn = (queues.get(key) ?? Promise.resolve()).then(work, work);
+  queues.set(key, turn);
+  return turn.finally(() => queues.get(key) === turn && queues.delete(key));
 }

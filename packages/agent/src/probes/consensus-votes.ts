@@ -1,7 +1,8 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { type ConsensusRound, consensusRoundOf } from '@hoodcloud/domain/fork/consensus-round';
 import type { ComponentProbes } from './component-probes.ts';
-import { requestJson } from './json-request.ts';
+import { valueAt } from './json-fields.ts';
+import { query } from './json-request.ts';
 
 /** The heartbeat waits for the answer, and CometBFT gives none while it executes a block. */
 const TIMEOUT_MS = 2_000;
@@ -17,12 +18,7 @@ export async function readConsensusVotes(
   const probe = probes.find(({ method, path }) => method === 'abci_info' || path === '/abci_info');
   const endpoint = probe && component.endpoint(probe.endpoint);
   if (!endpoint) return null;
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const call = (method: string): Promise<unknown> =>
-    requestJson(endpoint, '', signal, { jsonrpc: '2.0', id: 1, method, params: [] }).then(
-      ({ body }) => (Object(body) as { result?: unknown }).result,
-      () => null,
-    );
+  const call = async (method: string): Promise<unknown> => valueAt(await query(endpoint, method, TIMEOUT_MS), 'result');
   const [consensusState, status] = await Promise.all([call('consensus_state'), call('status')]);
   return consensusRoundOf(consensusState, status);
 }

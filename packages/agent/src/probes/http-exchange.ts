@@ -3,6 +3,7 @@ import { startRequest } from '@hoodcloud/contracts/network/proxied-request';
 import { proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { errnoOf } from '../errors/agent-error.ts';
+import { withTimeout } from '../host/timers.ts';
 
 /** A probe failed for a reason that the message gives. The message continues a sentence that names the endpoint. */
 export class ProbeFailure extends Error {}
@@ -42,4 +43,17 @@ export function causeOf(error: unknown, timeout: AbortSignal, timeoutMs: number)
   const first = error instanceof AggregateError ? error.errors[0] : error;
   if (errnoOf(first) === 'ECONNREFUSED') return "can't be read: connection refused";
   return `can't be read: ${networkErrorText(error)}`;
+}
+
+/** Makes a request within a time limit. Any failure becomes a ProbeFailure that begins with `what`. */
+export function namingFailure<T>(
+  what: string,
+  timeoutMs: number,
+  request: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  return withTimeout(timeoutMs, (signal) =>
+    request(signal).catch((error: unknown) => {
+      throw new ProbeFailure(`${what} ${causeOf(error, signal, timeoutMs)}`, { cause: error });
+    }),
+  );
 }

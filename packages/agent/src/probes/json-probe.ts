@@ -1,8 +1,7 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { type ProbeResponse, probeValueOf } from '@hoodcloud/domain/health/probe-value';
-import { withTimeout } from '../host/timers.ts';
 import { isAllowedRead } from './allowed-reads.ts';
-import { causeOf, ProbeFailure } from './http-exchange.ts';
+import { namingFailure, ProbeFailure } from './http-exchange.ts';
 import { type Endpoint, messageIn, requestJson, statusFailure } from './json-request.ts';
 import type { Scrape } from './metrics-scrape.ts';
 import type { MetricSample } from './prometheus-text.ts';
@@ -15,13 +14,13 @@ export interface ProbeReading extends Scrape {
 
 /** Sends one HTTP JSON or JSON-RPC request and extracts its values. Never throws. */
 export function runProbe(probe: Probe, endpoint: Endpoint, timeoutMs: number): Promise<ProbeReading> {
-  return withTimeout(timeoutMs, async (signal) => {
-    try {
-      return valuesOf(probe, await askProbe(probe, endpoint, signal));
-    } catch (error) {
-      return { samples: [], valueErrors: {}, error: `${probeName(probe)} ${causeOf(error, signal, timeoutMs)}` };
-    }
-  });
+  const read = async (signal: AbortSignal): Promise<ProbeReading> =>
+    valuesOf(probe, await askProbe(probe, endpoint, signal));
+  return namingFailure(probeName(probe), timeoutMs, read).catch(({ message }: ProbeFailure) => ({
+    samples: [],
+    valueErrors: {},
+    error: message,
+  }));
 }
 
 /** Names the endpoint instead of its URL, whose path may hold an API key. */

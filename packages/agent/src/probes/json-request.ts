@@ -6,6 +6,7 @@ import { authorizationOf } from './authorization.ts';
 import { type Exchange, ProbeFailure, send } from './http-exchange.ts';
 
 const MAX_RESPONSE_MIB = 4;
+const QUERY_TIMEOUT_MS = 10_000;
 const SHOWN_CHARACTERS = 200;
 
 export interface Endpoint extends EndpointConfig, Pick<Exchange, 'remote' | 'selfSigned'> {
@@ -73,4 +74,14 @@ export function statusFailure({ status, body }: ProbeResponse): ProbeFailure {
 export function messageIn(error: unknown): string {
   const { message } = Object(error) as { message?: unknown };
   return typeof message === 'string' ? `: ${message.replace(/[\s\p{Cc}]+/gu, ' ').slice(0, SHOWN_CHARACTERS)}` : '';
+}
+
+/** The response to a GET path or a JSON-RPC method; null if there is none. */
+export async function query(endpoint: EndpointConfig, request: string, timeoutMs = QUERY_TIMEOUT_MS): Promise<unknown> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const answer = request.startsWith('/')
+    ? requestJson(endpoint, request, signal)
+    : requestJson(endpoint, '', signal, { jsonrpc: '2.0', id: 1, method: request, params: [] });
+  // A node that is starting or busy does not answer, and then gives no evidence either way.
+  return (await answer.catch(() => null))?.body ?? null;
 }

@@ -16,7 +16,7 @@ import {
   layerOfProbe,
   MAX_FORK_PARAMETERS,
 } from '@hoodcloud/domain/timed-fork/fork-schedule';
-import { causeOf, ProbeFailure } from './http-exchange.ts';
+import { namingFailure, ProbeFailure } from './http-exchange.ts';
 import { askProbe } from './json-probe.ts';
 import type { Endpoint } from './json-request.ts';
 
@@ -119,14 +119,11 @@ function firstReading(): { report: ForkReport; dueAt: number; retryMs: number; a
 /** Asks a client once. A syncing one is not believed, because it names the forks around its head. Never rejects. */
 async function askForks({ layer, endpoint }: ForkSource): Promise<ForkAnswer> {
   const ask = async (name: string): Promise<unknown> => {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
     const probe = create(ProbeSchema, layer === 'execution' ? { method: name } : { path: name });
-    try {
-      const body = asRecord((await askProbe(probe, { ...endpoint, allow: [name] }, signal)).body);
-      return layer === 'execution' ? body?.result : body?.data;
-    } catch (error) {
-      throw new ProbeFailure(`${name} ${causeOf(error, signal, TIMEOUT_MS)}`);
-    }
+    const { body } = await namingFailure(name, TIMEOUT_MS, (signal) =>
+      askProbe(probe, { ...endpoint, allow: [name] }, signal),
+    );
+    return asRecord(body)?.[layer === 'execution' ? 'result' : 'data'];
   };
   try {
     if (layer === 'execution') {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
+import { componentFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { lockProcess } from '../host/process-lock.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
@@ -18,12 +18,7 @@ export function standInForAgent(config: AgentConfig, log: Logger): Promise<NodeR
   const shared = sharedByAdapters();
   const components = config.components
     .filter((component) => !isOwnComponent(component))
-    .map((component) => ({
-      binaryName: component.binary_name,
-      dataDir: component.data_dir,
-      runtime: adapterFor(config, component, shared),
-      probes: new ComponentProbes(component),
-    }));
+    .map((component) => ({ ...componentFor(config, component, shared), probes: new ComponentProbes(component) }));
   return NodeRotation.open({ config, components, log });
 }
 

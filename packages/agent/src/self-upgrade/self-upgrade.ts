@@ -17,7 +17,7 @@ import { copyDurably } from '../runtime/backup/file-backup.ts';
 import type { Systemctl } from '../runtime/systemd/systemctl.ts';
 import type { ExecutionProgress } from '../upgrade/executor/executor.ts';
 import type { AttemptRecord } from '../upgrade/record/attempt-record.ts';
-import { refusal } from '../upgrade/record/attempt-result.ts';
+import { addressOf, refusal } from '../upgrade/record/attempt-result.ts';
 import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import type { HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 import { type Handover, Handovers } from './handover.ts';
@@ -120,8 +120,7 @@ export class SelfUpgrade {
       this.#watch(signal);
     } catch (error) {
       log.warn({ err: error, command: command.commandId }, 'a command was refused');
-      const { attemptId = '', operation = Operation.UNSPECIFIED } = command.upgrade ?? {};
-      reports.onResult(refusal({ commandId: command.commandId, attemptId, operation }, describeError(error)));
+      reports.onResult(refusal(addressOf(command), describeError(error)));
     }
   }
 

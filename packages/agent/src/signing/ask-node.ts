@@ -1,6 +1,6 @@
 import { create } from '@bufbuild/protobuf';
 import { ProbeSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { causeOf, ProbeFailure } from '../probes/http-exchange.ts';
+import { namingFailure } from '../probes/http-exchange.ts';
 import { askProbe, probeName } from '../probes/json-probe.ts';
 import type { SigningSource } from './signing-reader.ts';
 
@@ -24,11 +24,8 @@ export function nodeProbedBy({ component, probes }: SigningSource, names: readon
   return async ({ name, params = [], acceptedErrorCodes = [] }, read) => {
     const target = name.startsWith('/') ? { path: name } : { method: name, paramsJson: JSON.stringify(params) };
     const probe = create(ProbeSchema, { endpoint: known.endpoint, acceptedErrorCodes, ...target });
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    try {
-      return read((await askProbe(probe, { ...endpoint, allow: [name] }, signal)).body);
-    } catch (error) {
-      throw new ProbeFailure(`${probeName(probe)} ${causeOf(error, signal, TIMEOUT_MS)}`, { cause: error });
-    }
+    return namingFailure(probeName(probe), TIMEOUT_MS, async (signal) =>
+      read((await askProbe(probe, { ...endpoint, allow: [name] }, signal)).body),
+    );
   };
 }

@@ -14,9 +14,9 @@ import type { RunEnvironment } from './attempt/attempt-run.ts';
 import type { Component } from './executor/component.ts';
 import type { ExecutionProgress } from './executor/executor.ts';
 import { Preflights } from './preflight/preflights.ts';
-import type { ArmedBeside, AttemptCommand } from './record/attempt-command.ts';
+import { type ArmedBeside, type AttemptCommand, recordedCommand } from './record/attempt-command.ts';
 import { type AttemptRecord, openOperations } from './record/attempt-record.ts';
-import { refusal } from './record/attempt-result.ts';
+import { addressOf, refusal } from './record/attempt-result.ts';
 import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './record/upgrade-request.ts';
 import { PreparedSwaps } from './staging/prepared-swaps.ts';
 import type { StagedCommand } from './staging/staged-commands.ts';
@@ -244,11 +244,7 @@ export class UpgradeHandler {
 
   async #answer(command: Command, deadlineAtMs: number): Promise<CommandResult> {
     const { commandId, upgrade } = command;
-    const named = {
-      commandId,
-      attemptId: upgrade?.attemptId ?? '',
-      operation: upgrade?.operation ?? Operation.UNSPECIFIED,
-    };
+    const named = addressOf(command);
     try {
       if (named.operation === Operation.STAGE || named.operation === Operation.UNSTAGE) {
         return await this.#stage(command, deadlineAtMs);
@@ -326,11 +322,10 @@ export class UpgradeHandler {
       return;
     }
     const resumed = this.inTurn(component, async () => {
-      for (const [operation, { commandId, deadlineAtMs }] of openOperations(record)) {
+      for (const [operation] of openOperations(record)) {
         log.info({ attempt, operation }, 'resuming after a restart');
-        const request = { ...recordedRequest(record), operation };
-        const order = { commandId, deadlineAtMs, request, payload: record.payload, component };
-        const result = await this.#keepingArmed(component, request, async (armed) => {
+        const order = recordedCommand(record, operation, component);
+        const result = await this.#keepingArmed(component, order.request, async (armed) => {
           const done = await this.#operations.resume(record, { ...order, armed });
           if (operation === 'UPGRADE' && armed === undefined) await this.#staging?.used(component);
           return done;

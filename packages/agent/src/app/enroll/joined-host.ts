@@ -5,8 +5,7 @@ import { AgentError } from '../../errors/agent-error.ts';
 import { removeDurably } from '../../host/atomic-file.ts';
 import type { ConfigDraft } from '../../host-changes/config-draft.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
-import { openOperations } from '../../upgrade/record/attempt-record.ts';
-import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import { attemptInProgress } from '../../upgrade/record/attempt-store.ts';
 import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
 import type { AgentService } from './agent-service.ts';
 import { writeHostFile } from './host-files.ts';
@@ -15,8 +14,7 @@ import { writeHostFile } from './host-files.ts';
 
 /** @throws AgentError `upgrade_open` while the node is being upgraded or, with `unstaged`, has a staged release */
 export async function requireIdle({ state_dir }: AgentConfig, unstaged: boolean): Promise<void> {
-  const records = await AttemptStore.look(state_dir, () => undefined).list();
-  const open = records.find((record) => openOperations(record).length > 0);
+  const open = await attemptInProgress(state_dir);
   const staged = unstaged ? await (await StagedCommands.open(state_dir)).list() : [];
   const work = open ?? staged.find(({ expiresAtMs }) => expiresAtMs === undefined);
   if (work === undefined) return;

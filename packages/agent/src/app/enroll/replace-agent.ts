@@ -1,17 +1,15 @@
-import { rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { nodesOf } from '../../config/host-nodes.ts';
 import { AGENT_VERSION } from '../../connection/agent-version.ts';
 import { AgentError } from '../../errors/agent-error.ts';
-import { syncFolder } from '../../host/atomic-file.ts';
+import { renameDurably } from '../../host/atomic-file.ts';
 import { copyDurably } from '../../runtime/backup/file-backup.ts';
 import { AGENT_PATH, agentComponent } from '../../self-upgrade/own-component.ts';
 import { hadSession } from '../../self-upgrade/session-mark.ts';
-import { openOperations } from '../../upgrade/record/attempt-record.ts';
-import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import { attemptInProgress } from '../../upgrade/record/attempt-store.ts';
 import { systemdAgentService } from './agent-service.ts';
 
 const CONNECT_MS = 90_000;
@@ -48,15 +46,13 @@ export async function replaceAgent(host: AgentConfig): Promise<string> {
 
 async function requireNoOpenAttempt(host: AgentConfig): Promise<void> {
   for (const { state_dir } of nodesOf(host)) {
-    const records = await AttemptStore.look(state_dir, () => undefined).list();
-    const open = records.find((record) => openOperations(record).length > 0);
+    const open = await attemptInProgress(state_dir);
     if (open) throw new AgentError('upgrade_open', `${open.binaryName} is being upgraded: try again after that`);
   }
 }
 
 async function switchTo(program: string): Promise<void> {
-  await rename(program, AGENT_PATH);
-  await syncFolder(dirname(AGENT_PATH));
+  await renameDurably(program, AGENT_PATH);
   await systemdAgentService(undefined).restart();
 }
 

@@ -1,3 +1,5 @@
+import { parseJson } from '../../host/record-file.ts';
+
 const MAX_LENGTH = 256;
 const [QUOTE, BACKSLASH, COLON, COMMA] = [0x22, 0x5c, 0x3a, 0x2c];
 
@@ -34,9 +36,5 @@ export async function topLevelString(
 }
 
 function decoded(bytes: readonly number[]): string | null {
-  try {
-    return bytes.length > MAX_LENGTH ? null : JSON.parse(`"${Buffer.from(bytes).toString('utf8')}"`);
-  } catch {
-    return null;
-  }
+  return bytes.length > MAX_LENGTH ? null : parseJson(`"${Buffer.from(bytes).toString('utf8')}"`);
 }

@@ -1,7 +1,8 @@
+import { once } from 'node:events';
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import type { ControlPlaneConfig } from '../../config/agent-config.ts';
+import { readPem } from '../../connection/gateway-channel.ts';
 import { describeError } from '../../errors/agent-error.ts';
 import { readContact } from '../../state/gateway-contact.ts';
 import { type Check, type Finding, ok, trouble, warning } from './finding.ts';
@@ -55,25 +56,10 @@ async function dial({ address, tls }: ControlPlaneConfig): Promise<Socket> {
   return connected(connectTls(options), 'secureConnect');
 }
 
-function connected(socket: Socket, event: 'connect' | 'secureConnect'): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => {
-      socket.destroy();
-      reject(new Error(`no response within ${CONNECT_MS / 1000} s`));
-    }, CONNECT_MS);
-    socket.once('error', (error) => {
-      clearTimeout(timer);
-      reject(error);
-    });
-    socket.once(event, () => {
-      clearTimeout(timer);
-      resolve(socket);
-    });
-  });
-}
-
-async function readPem(file: string | null): Promise<Buffer | undefined> {
-  return file === null ? undefined : Buffer.from(await readTextFile(file));
+async function connected(socket: Socket, event: 'connect' | 'secureConnect'): Promise<Socket> {
+  const timer = setTimeout(() => socket.destroy(new Error(`no response within ${CONNECT_MS / 1000} s`)), CONNECT_MS);
+  await once(socket, event).finally(() => clearTimeout(timer));
+  return socket;
 }
 
 const HINTS: Readonly<Record<string, string>> = {

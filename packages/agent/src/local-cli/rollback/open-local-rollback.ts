@@ -1,5 +1,5 @@
 import { type Logger, pino } from 'pino';
-import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
+import { componentFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import { checkpointsFor } from '../../components/component-checkpoints.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
@@ -7,7 +7,7 @@ import { faultPointFromEnvironment } from '../../host/fault-point.ts';
 import { needsDrain, standInForAgent } from '../../readiness/drain-from-command.ts';
 import { isAgentRunning, lockAgent } from '../../state/agent-lock.ts';
 import type { Rotation } from '../../upgrade/attempt/draining.ts';
-import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import { AttemptStore, logQuarantine } from '../../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { LocalRollback } from './local-rollback.ts';
 import { SocketClient } from './socket-client.ts';
@@ -22,14 +22,7 @@ export interface OpenedRollback extends Pick<LocalRollback, 'preview' | 'rollBac
  * agent that starts in the meantime cannot work on the same attempt.
  */
 export async function openLocalRollback(config: AgentConfig): Promise<OpenedRollback> {
-  if (await isAgentRunning(config.state_dir)) {
-    const client = new SocketClient(config.state_dir);
-    return {
-      by: 'agent',
-      preview: (...asked) => client.preview(...asked),
-      rollBack: (...agreed) => client.rollBack(...agreed),
-    };
-  }
+  if (await isAgentRunning(config.state_dir)) return new SocketClient(config.state_dir);
   return {
     by: 'command',
     // Without the lock nothing may be created or quarantined: an agent may be starting.
@@ -48,9 +41,7 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
       const logger = log();
       const rotation = needsDrain(config, binaryName) ? await standInForAgent(config, logger) : undefined;
       try {
-        const store = await AttemptStore.open(config.state_dir, (path, error) =>
-          logger.error({ err: error, path }, 'could not read an attempt record; it was quarantined'),
-        );
+        const store = await AttemptStore.open(config.state_dir, logQuarantine(logger));
         const { hand, prepare } = rollbackInThisProcess(config, store, logger, rotation);
         await prepare();
         const result = await hand.rollBack(binaryName, agreed, onProgress);
@@ -77,11 +68,8 @@ function rollbackInThisProcess(
 ): { hand: LocalRollback; prepare: () => Promise<void> } {
   const shared = sharedByAdapters();
   const components = config.components.map((component) => ({
-    binaryName: component.binary_name,
-    dataDir: component.data_dir,
+    ...componentFor(config, component, shared),
     checkpoints: checkpointsFor(config, component),
-    backupHome: component.backup_dir,
-    runtime: adapterFor(config, component, shared),
   }));
   const environment = { store, log, rotation, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
   const handler: UpgradeHandler = new UpgradeHandler(environment, components, {

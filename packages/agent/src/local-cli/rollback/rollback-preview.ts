@@ -1,6 +1,6 @@
 import { HookPoint } from '@hoodcloud/contracts/wire/agent-v1';
+import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
-import { shouldRun } from '../../upgrade/attempt/begin-attempt.ts';
 import type { Component } from '../../upgrade/executor/component.ts';
 import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
@@ -46,7 +46,7 @@ export async function describeRollback(
   const version = (checksum: string | null): Version => ({ checksum, version: names.get(checksum ?? '') ?? null });
   const target = plan.kind === 'finish' ? payloadOf(record).artifact?.checksum : record.before.installedChecksum;
   const configs = configPaths(plan);
-  const willRun = plan.kind === 'go_back' ? shouldRun(status) : record.before.wantedRunning;
+  const willRun = plan.kind === 'go_back' ? isMeantToRun(status) : record.before.wantedRunning;
   const hooks = plan.kind === 'go_back' ? drainHooksOf(record) : [];
   const hooksAt = (at: HookPoint): string[] =>
     hooks.filter(({ point }) => point === at).map(({ name }) => `run the drain hook ${name}`);

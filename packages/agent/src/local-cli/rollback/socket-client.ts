@@ -11,6 +11,7 @@ import { LOCAL_SOCKET, type SocketAnswer, type SocketRequest } from './socket-me
 
 /** Sends local CLI requests to the running agent over its socket. */
 export class SocketClient {
+  readonly by = 'agent';
   readonly #path: string;
 
   constructor(stateDir: string) {

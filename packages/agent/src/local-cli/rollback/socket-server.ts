@@ -1,5 +1,6 @@
+import { once } from 'node:events';
 import { chmod, rm } from 'node:fs/promises';
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { toJson } from '@bufbuild/protobuf';
@@ -9,41 +10,17 @@ import { describeError } from '../../errors/agent-error.ts';
 import type { LocalRollback } from './local-rollback.ts';
 import { LOCAL_SOCKET, type SocketAnswer, type SocketRequest } from './socket-messages.ts';
 
-/** Serves local CLI requests on a socket in the state_dir, which only the agent's user can open. */
-export class SocketServer {
-  readonly #server: Server;
-  readonly #sockets = new Set<Socket>();
-
-  private constructor(server: Server) {
-    this.#server = server;
-  }
-
-  /**
-   * The caller must hold the agent's lock. If listening fails the agent still works, but must be stopped for a manual
-   * rollback.
-   */
-  static async open(stateDir: string, hand: LocalRollback, log: Logger): Promise<SocketServer> {
-    const path = join(stateDir, LOCAL_SOCKET);
-    const opened: SocketServer = new SocketServer(createServer((socket) => opened.#take(socket, hand, log)));
-    try {
-      await rm(path, { force: true }); // left by a killed agent; the lock rules out another listener
-      await listen(opened.#server, path);
-      await chmod(path, 0o600);
-    } catch (error) {
-      log.warn({ err: error, path }, 'could not open the local socket; stop the agent before a manual rollback');
-    }
-    return opened;
-  }
-
-  /** Requests in progress continue until they finish or the process exits. */
-  close(): void {
-    this.#server.close();
-    for (const socket of this.#sockets) socket.destroy();
-  }
-
-  #take(socket: Socket, hand: LocalRollback, log: Logger): void {
-    this.#sockets.add(socket);
-    socket.on('close', () => this.#sockets.delete(socket));
+/**
+ * Serves local CLI requests on a socket in the state_dir, which only the agent's user can open. The caller must hold the
+ * agent's lock. If listening fails the agent still works, but must be stopped for a manual rollback.
+ * @returns closes the socket; requests in progress continue until they finish or the process exits
+ */
+export async function serveLocalSocket(stateDir: string, hand: LocalRollback, log: Logger): Promise<() => void> {
+  const path = join(stateDir, LOCAL_SOCKET);
+  const sockets = new Set<Socket>();
+  const server = createServer((socket) => {
+    sockets.add(socket);
+    socket.on('close', () => sockets.delete(socket));
     socket.on('error', (error) => log.debug({ err: error }, 'a local CLI client disconnected'));
     const say = (answer: SocketAnswer) => {
       if (!socket.destroyed) socket.write(`${JSON.stringify(answer)}\n`);
@@ -54,7 +31,18 @@ export class SocketServer {
         say({ error: describeError(error) });
       });
     });
+  });
+  try {
+    await rm(path, { force: true }); // left by a killed agent; the lock rules out another listener
+    await once(server.listen(path), 'listening');
+    await chmod(path, 0o600);
+  } catch (error) {
+    log.warn({ err: error, path }, 'could not open the local socket; stop the agent before a manual rollback');
   }
+  return () => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  };
 }
 
 async function answer(line: string, hand: LocalRollback, say: (answer: SocketAnswer) => void): Promise<void> {
@@ -67,14 +55,4 @@ async function answer(line: string, hand: LocalRollback, say: (answer: SocketAns
       return say({ result: toJson(CommandResultSchema, result) });
     }
   }
-}
-
-function listen(server: Server, path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(path, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
 }

@@ -1,7 +1,10 @@
 import { access, constants, open } from 'node:fs/promises';
 import { errnoOf } from '../../errors/agent-error.ts';
+import { withFile } from '../../host/atomic-file.ts';
+import { firstBytes } from '../../host/file-type.ts';
 import { statIfThere } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { bytesAt, segmentsOf } from './sandbox/library-paths.ts';
 
 /** e_machine of the ELF specification by Node's name of the architecture. */
 const MACHINES: Readonly<Record<string, number>> = {
@@ -23,24 +26,18 @@ const PT_INTERP = 3;
  * @throws RuntimeError `wrong_platform`, `not_executable`
  */
 export async function requireExecutable(path: string, architecture: string = process.arch): Promise<void> {
-  const file = await open(path, 'r');
-  try {
-    const header = Buffer.alloc(64);
-    const { bytesRead } = await file.read(header, 0, header.length, 0);
-    requireElf(header.subarray(0, bytesRead), architecture);
-    const loader = await interpreterOf(header, async (length, position) => {
-      const bytes = Buffer.alloc(length);
-      await file.read(bytes, 0, length, position);
-      return bytes;
-    });
-    if (loader !== null && !(await isThere(loader))) {
-      throw new RuntimeError(
-        'not_executable',
-        `the new binary needs the loader ${loader}, which this host doesn't have: it was built for another distribution`,
-      );
-    }
-  } finally {
-    await file.close();
+  requireElf(firstBytes(path, 64), architecture);
+  const loader = await withFile(open(path), async (file) => {
+    const segment = (await segmentsOf(file)).find(({ type }) => type === PT_INTERP);
+    return (
+      segment && (await bytesAt(file, segment.offset, Math.min(segment.size, 4096))).toString().replace(/\0.*$/s, '')
+    );
+  });
+  if (loader !== undefined && (await statIfThere(loader)) === null) {
+    throw new RuntimeError(
+      'not_executable',
+      `the new binary needs the loader ${loader}, which this host doesn't have: it was built for another distribution`,
+    );
   }
   await requireExecutableMount(path);
 }
@@ -74,30 +71,8 @@ function foreignPlatform(header: Buffer): string | null {
   return header.length >= 4 && machO.includes(header.readUInt32BE(0)) ? 'macOS' : null;
 }
 
-/** Path in the PT_INTERP segment of a 64-bit little-endian file; null for static and other files. */
-async function interpreterOf(
-  header: Buffer,
-  readAt: (length: number, position: number) => Promise<Buffer>,
-): Promise<string | null> {
-  if (header[4] !== 2 || !isLittleEndian(header)) return null;
-  const entrySize = header.readUInt16LE(54);
-  const entries = header.readUInt16LE(56);
-  const table = await readAt(entrySize * entries, Number(header.readBigUInt64LE(32)));
-  for (let at = 0; at + 56 <= table.length; at += entrySize) {
-    if (table.readUInt32LE(at) !== PT_INTERP) continue;
-    const size = Math.min(Number(table.readBigUInt64LE(at + 32)), 4096);
-    const name = await readAt(size, Number(table.readBigUInt64LE(at + 8)));
-    return name.toString('utf8').replace(/\0.*$/s, '');
-  }
-  return null;
-}
-
 function isLittleEndian(header: Buffer): boolean {
   return header[5] === 1;
-}
-
-async function isThere(path: string): Promise<boolean> {
-  return (await statIfThere(path)) !== null;
 }
 
 /** The kernel answers EACCES for X_OK on a `noexec` mount, for root too. */

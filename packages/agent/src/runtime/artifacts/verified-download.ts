@@ -1,4 +1,5 @@
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
+import type { SignatureSource } from '../contract/runtime-adapter.ts';
 import { type Download, downloadArtifact } from './download/artifact-download.ts';
 import { type DownloadPolicy, findCredential } from './download/download-policy.ts';
 import { parseUrl, requireAllowedScheme, requireProxySetting } from './download/download-request.ts';
@@ -9,7 +10,6 @@ import {
   requireSigned,
   requireValidSignature,
   type SignatureDemand,
-  type SignatureSource,
   signatureDemand,
   type TrustedKeys,
 } from './signature/require-signature.ts';
@@ -27,7 +27,7 @@ export interface DownloadSource {
   readonly signal: AbortSignal;
 }
 
-type VerifiedDownload = DownloadSource &
+export type VerifiedDownload = DownloadSource &
   Pick<Download, 'target' | 'attributes' | 'onProgress' | 'requireSpace' | 'budgetMs'>;
 
 interface RequiredSignature {

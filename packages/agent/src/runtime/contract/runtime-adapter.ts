@@ -241,12 +241,7 @@ export interface WantedArtifact {
   /** `sha256:<hex>` of what gets installed, when it is known before: a member differs from its archive. */
   readonly installedChecksum?: string;
   /** Where a detached signature of the downloaded file is. */
-  readonly signature?: {
-    readonly format: 'minisign' | 'cosign_bundle' | 'openpgp';
-    readonly url: string;
-    /** The checksum list that the signature covers instead of the download. */
-    readonly checksumsUrl?: string;
-  };
+  readonly signature?: SignatureSource;
   /** Keys, one of which must have signed it; absent if none is required. The agent's configuration overrides them. */
   readonly signedBy?: readonly string[];
   /** How many of those keys must have signed; absent means one. */
@@ -316,3 +311,16 @@ export interface ArtifactHandle {
 
 /** A runtime operation failed; `message` is shown to the operator. */
 export class RuntimeError extends AgentError {}
+
+/** Whether the service is anything but stopped by an operator. */
+export function isMeantToRun({ wantedRunning, crashed }: RuntimeStatus): boolean {
+  return wantedRunning || crashed === true;
+}
+
+/** Where the signature of a download is published. */
+export interface SignatureSource {
+  readonly format: 'minisign' | 'cosign_bundle' | 'openpgp';
+  readonly url: string;
+  /** The checksum list that the signature covers. Absent: it covers the download, or is a clear-signed list. */
+  readonly checksumsUrl?: string | undefined;
+}

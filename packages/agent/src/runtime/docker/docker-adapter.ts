@@ -24,8 +24,8 @@ import { saveContents } from './backup/complete-backup.ts';
 import {
   type ContainerBackup,
   keptBackups,
+  keptIn,
   readableBackup,
-  requireContainerBackup,
   withArgs,
   writeContainerBackup,
 } from './backup/container-backup.ts';
@@ -127,19 +127,12 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     });
     this.#legacy = new LegacyBackups(engine, instances);
     this.#backupRoot = dataDir === null ? null : backupRoot(component.backupHome ?? dataDir);
-    this.#preflight = new Preflight({ name, engine, swap: this.#swap, history, backupRoot: this.#backupRoot });
-    const dockerConfig = parts.dockerConfig ?? defaultDockerConfig();
-    this.#store = new ImageStore({
-      engine: this.#engine,
-      recordFile: join(folder, 'images.json'),
-      history,
-      dockerConfig,
-      ...(parts.backoff === undefined ? {} : { backoff: parts.backoff }),
-    });
-    const builds = new WrapperBuilds({ name, engine, folder, dockerConfig });
-    this.#images = new NodeImages({ name, engine, store: this.#store, builds, settings: component });
-    const shared = { name, engine, settings: component, backupRoot: this.#backupRoot };
-    this.definition = new ContainerDefinition({ ...shared, installer: this.#installer });
+    const { dockerConfig = defaultDockerConfig() } = parts;
+    const managed = { name, engine, folder, dockerConfig, settings: component, backupRoot: this.#backupRoot };
+    this.#preflight = new Preflight({ ...managed, swap: this.#swap, history });
+    this.#store = new ImageStore({ ...managed, history, backoff: parts.backoff });
+    this.#images = new NodeImages({ ...managed, store: this.#store, builds: new WrapperBuilds(managed) });
+    this.definition = new ContainerDefinition({ ...managed, installer: this.#installer });
   }
 
   serviceName(): string {
@@ -193,7 +186,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   }
 
   async stop(signal: AbortSignal): Promise<void> {
-    await this.#installer.prepareSwap().catch(() => undefined);
+    await this.#installer.prepareSwap().catch(() => undefined); // it only saves downtime: the swap repeats it
     await this.#service.stop(signal);
   }
 
@@ -219,13 +212,8 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   async acquireArtifact(artifact: WantedArtifact, options: AcquireOptions): Promise<ArtifactHandle> {
     const handle = await this.#images.acquire(artifact, options);
     if (this.#backupRoot === null) return handle;
-    await stageImage(
-      this.#engine,
-      this.#backupRoot,
-      (await this.#container()).Image,
-      options.signal,
-      this.serviceName(),
-    );
+    const { Image } = await this.#container();
+    await stageImage(this.#engine, this.#backupRoot, Image, options.signal, this.serviceName());
     return handle;
   }
 
@@ -255,7 +243,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async installArtifact(handle: ArtifactHandle, dir: string, signal: AbortSignal): Promise<void> {
     await this.#legacy.idle();
-    const kept = { dir, backup: await requireContainerBackup(dir) };
+    const kept = await keptIn(dir);
     const args = await this.definition.argsFor(kept.backup.container, handle.artifact, dir);
     await this.#installer.install(kept, await this.#images.nameForInstall(kept, handle), args, signal);
   }
@@ -283,10 +271,8 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
   /** Conflicts that the verification has let pass go to the image. */
   async backUpReplaced({ location }: ArtifactHandle, dir: string): Promise<void> {
     if (!(await savedLayerHasFiles(dir))) return;
-    await noteOverwritten(
-      dir,
-      await layerConflicts(this.#engine, this.#swap, await requireContainerBackup(dir), location),
-    );
+    const { backup } = await keptIn(dir);
+    await noteOverwritten(dir, await layerConflicts(this.#engine, this.#swap, backup, location));
   }
 
   async reserveForRollback(reserve: ReserveBuilder, { artifact, backupDir, signal }: ReservedAttempt): Promise<void> {
@@ -328,14 +314,9 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
 
   async restoreArtifact(dir: string, signal: AbortSignal): Promise<void> {
     await this.#legacy.idle();
-    const kept = { dir, backup: await requireContainerBackup(dir) };
+    const kept = await keptIn(dir);
     await this.#images.restoreName(kept, signal);
     await this.#installer.restore(kept, signal);
-  }
-
-  /** Nothing to reload: Docker stores the container's definition. */
-  async reloadDaemon(): Promise<void> {
-    return;
   }
 
   /** Removes the images that no remaining backup needs. */

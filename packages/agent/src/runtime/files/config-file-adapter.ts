@@ -29,6 +29,11 @@ export abstract class ConfigFileAdapter {
     return [];
   }
 
+  /** Only systemd keeps a copy of the service's definition. Other runtimes read it at each start. */
+  async reloadDaemon(): Promise<void> {
+    return;
+  }
+
   async writeConfig(path: string, content: Uint8Array): Promise<void> {
     await replaceFile(await this.confine(path), content, 'all_of_replaced');
     if (!(await this.isConfigWritten(path, checksumOf(content)))) {

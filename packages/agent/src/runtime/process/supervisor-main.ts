@@ -1,3 +1,3 @@
-import { runSupervisor } from './run-supervisor.ts';
+import { Supervisor } from './supervisor.ts';
 
-await runSupervisor(process.argv[2] ?? '');
+await Supervisor.run(process.argv[2] ?? '');

@@ -9,7 +9,7 @@ import { FileHashes } from '../../host/file-hash.ts';
 import { isAlive } from '../../host/process-table.ts';
 import { writeWithFolders } from '../../testing/conformance/conformance.ts';
 import { TEST_NODE_SCRIPT, testArtifact } from '../../testing/runtime/test-artifacts.ts';
-import { ProcessService } from './process-service.ts';
+import { ProcessAdapter } from './process-adapter.ts';
 import { ServiceFiles } from './service-files.ts';
 import { tailOfLog } from './service-log.ts';
 import { processesOfService } from './service-processes.ts';
@@ -30,7 +30,7 @@ afterAll(() => rm(bundles, { recursive: true, force: true }));
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'hoodcloud-service-'));
   binary = join(folder, 'node');
-  files = new ServiceFiles(join(folder, 'service'));
+  files = new ServiceFiles(join(folder, 'process', 'node'));
   await writeWithFolders(binary, await testArtifact('runs'), 0o755);
   await writeWithFolders(join(folder, 'node.sh'), TEST_NODE_SCRIPT, 0o644);
 });
@@ -41,26 +41,28 @@ afterEach(async () => {
 });
 
 function service(changes: { logMaxBytes?: number; env?: Record<string, string>; autostart?: boolean } = {}) {
-  return new ProcessService({
-    folder: files.folder,
-    name: 'node',
-    nodeFiles: { installPath: binary, dataDir: join(folder, 'data') },
+  const runtime = {
+    type: 'process',
+    command: [binary, join(folder, 'node.sh')],
+    cwd: folder,
+    env: changes.env ?? {},
+    user: null,
+    stop_signal: 'SIGTERM',
+    restart_delay_ms: 100,
     autostart: changes.autostart ?? true,
-    hashes: new FileHashes(),
-    supervisorCommand: [process.execPath, join(bundles, 'supervisor.mjs')],
-    spec: {
-      command: [binary, join(folder, 'node.sh')],
-      cwd: folder,
-      env: changes.env ?? {},
-      user: null,
-      stopSignal: 'SIGTERM',
-      restartDelayMs: 100,
+  } as const;
+  const paths = { installPath: binary, dataDir: join(folder, 'data'), stateDir: folder, configRoots: [] };
+  return new ProcessAdapter(
+    { ...paths, binaryName: 'node', allowHttpHosts: [], runtime },
+    {
+      hashes: new FileHashes(),
+      supervisorCommand: [process.execPath, join(bundles, 'supervisor.mjs')],
       logMaxBytes: changes.logMaxBytes ?? 1 << 20,
     },
-  });
+  );
 }
 
-const status = () => service().status(null, binary);
+const status = () => service().status();
 const start = () => service().start({ signal: AbortSignal.timeout(20_000), stableMs: 200 });
 
 async function killSupervisor(): Promise<void> {

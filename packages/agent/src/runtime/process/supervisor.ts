@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
+import { lockProcess } from '../../host/process-lock.ts';
 import { bootId, isAlive, type ProcessIdentity, readProcess, sendSignal } from '../../host/process-table.ts';
 import { type DesiredState, ServiceFiles, type ServiceSpec, type SupervisorState } from './service-files.ts';
 import { markDeliberateStart, rotateLog } from './service-log.ts';
@@ -29,23 +30,16 @@ export class Supervisor {
   /** Whether the node is our own child, so that its exit arrives as an event. */
   #isParent = false;
   #turn: Promise<void> = Promise.resolve();
-  readonly #ended: () => void;
-  readonly #onError: (error: unknown) => void;
 
-  private constructor(
-    files: ServiceFiles,
-    state: SupervisorState,
-    ended: () => void,
-    onError: (error: unknown) => void,
-  ) {
+  private constructor(files: ServiceFiles, state: SupervisorState) {
     this.#files = files;
     this.#state = state;
-    this.#ended = ended;
-    this.#onError = onError;
   }
 
-  /** Takes over from an earlier supervisor and adopts its running node. Resolves on shutdown. */
-  static async run(folder: string, onError: (error: unknown) => void): Promise<void> {
+  /** Takes over from an earlier supervisor and adopts its running node. The process exits on shutdown. */
+  static async run(folder: string): Promise<void> {
+    if ((await lockProcess(`supervisor ${folder}`)) === null) return; // a service has only one supervisor
+
     const files = new ServiceFiles(folder);
     const own = await readProcess(process.pid);
     if (own === null) throw new Error('/proc does not show this process');
@@ -54,26 +48,19 @@ export class Supervisor {
     const earlier = found?.bootId === boot ? found : null;
     const child = earlier?.child && (await isAlive(earlier.child)) ? earlier.child : null;
     const endedAlone = earlier?.child != null && child === null;
-    await new Promise<void>((resolve) => {
-      const supervisor = new Supervisor(
-        files,
-        {
-          bootId: boot,
-          supervisor: { pid: own.pid, startedAt: own.startedAt },
-          child,
-          phase: child === null ? 'stopped' : 'running',
-          restarts: (earlier?.restarts ?? 0) + (endedAlone ? 1 : 0),
-          generation: earlier?.generation ?? -1,
-          lastExit: endedAlone ? UNSEEN_EXIT : (earlier?.lastExit ?? null),
-        },
-        resolve,
-        onError,
-      );
-      process.on('SIGHUP', () => supervisor.#pollSoon());
-      process.on('SIGTERM', () => supervisor.#endSoon());
-      setInterval(() => supervisor.#pollSoon(), TICK_MS);
-      supervisor.#pollSoon();
+    const supervisor = new Supervisor(files, {
+      bootId: boot,
+      supervisor: { pid: own.pid, startedAt: own.startedAt },
+      child,
+      phase: child === null ? 'stopped' : 'running',
+      restarts: (earlier?.restarts ?? 0) + (endedAlone ? 1 : 0),
+      generation: earlier?.generation ?? -1,
+      lastExit: endedAlone ? UNSEEN_EXIT : (earlier?.lastExit ?? null),
     });
+    process.on('SIGHUP', () => supervisor.#pollSoon());
+    process.on('SIGTERM', () => supervisor.#endSoon());
+    setInterval(() => supervisor.#pollSoon(), TICK_MS);
+    supervisor.#pollSoon();
   }
 
   /** Stops the node, then exits, at host shutdown or the end of a test. The desired state is unchanged. */
@@ -83,7 +70,7 @@ export class Supervisor {
   }
 
   #pollSoon(): void {
-    this.#turn = this.#turn.then(() => this.#reconcile()).catch(this.#onError);
+    this.#turn = this.#turn.then(() => this.#reconcile()).catch(logError);
   }
 
   /** Takes one step from the actual state towards the desired state. */
@@ -153,7 +140,7 @@ export class Supervisor {
       return;
     }
     this.#note({ generation: desired.generation, child: null, phase: 'stopped' });
-    if (this.#ending) this.#ended();
+    if (this.#ending) process.exit(0);
   }
 
   /** Signals the processes that the main process left behind, which nothing else would stop. */
@@ -187,7 +174,7 @@ export class Supervisor {
   async #watch(child: ChildProcess, spec: ServiceSpec): Promise<void> {
     this.#isParent = true;
     const ended = (how: string) => {
-      this.#turn = this.#turn.then(() => this.#noteExit(spec, child.pid, how)).catch(this.#onError);
+      this.#turn = this.#turn.then(() => this.#noteExit(spec, child.pid, how)).catch(logError);
       this.#pollSoon();
     };
     child.once('exit', (code, signal) => ended(signal === null ? `exit status ${code}` : `signal ${signal}`));
@@ -230,4 +217,8 @@ function inherited(): Record<string, string> {
   return Object.fromEntries(
     names.flatMap((name) => (process.env[name] === undefined ? [] : [[name, process.env[name]]])),
   );
+}
+
+function logError(error: unknown): void {
+  console.error(new Date().toISOString(), error);
 }

@@ -166,8 +166,7 @@ export async function pointLink({ path, text, uid, gid, mtimeMs }: LinkAsFound):
   const made = await lstat(temp);
   if (made.uid !== uid || made.gid !== gid) await lchown(temp, uid, gid);
   await lutimes(temp, mtimeMs / 1000, mtimeMs / 1000);
-  await rename(temp, path);
-  await syncFolder(dirname(path));
+  await renameDurably(temp, path);
   if ((await linkTextOf(path)) === text) return;
   throw new HostError('link_not_replaced', `${path} was pointed to ${text} but reads back differently: check the disk`);
 }

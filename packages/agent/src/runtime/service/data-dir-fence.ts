@@ -3,7 +3,6 @@ import { basename } from 'node:path';
 import { nullOn } from '../../errors/agent-error.ts';
 import { programType } from '../../host/file-type.ts';
 import { allPids, executableOf, GONE_OR_FOREIGN, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
-import { NOT_THERE } from '../../host/read-if-there.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { interpretsRelease } from './running-release.ts';
@@ -30,7 +29,8 @@ export interface NodeFiles {
 export async function instancesOutside(files: NodeFiles, own: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
   const names = [basename(files.installPath), basename(resolveLinks(files.installPath))];
   const folder = `${resolveLinks(files.dataDir)}/`;
-  const isScript = (await programType(files.installPath).catch(nullOn(...NOT_THERE, 'EISDIR', 'EACCES'))) === 'script';
+  // A launcher that cannot be read may be a script, whose interpreter must be found too.
+  const isScript = (await programType(files.installPath).catch(() => 'script')) === 'script';
   const isInstance = async (pid: number) =>
     (await runsNode(pid, names, isScript ? files.installPath : null)) && (await writesIn(pid, folder));
   const known = new Set([process.pid, ...own.map(({ pid }) => pid)]);

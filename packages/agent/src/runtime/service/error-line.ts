@@ -29,3 +29,10 @@ export function startFailed(unit: string, cause: string, said?: string): Runtime
   const words = said === undefined ? '' : `; its output: ${said}`;
   return new RuntimeError('start_failed', `${unit} did not stay up: ${cause}${words}`);
 }
+
+export function restartedBy(manager: string, restarts: number, tolerated: number): string {
+  return `${manager} restarted it${tolerated === 0 ? '' : ` ${restarts} times (the limit is ${tolerated})`}`;
+}
+
+/** The verdict from the polls of a start so far. */
+export type StartVerdict = { readonly kind: 'stable' | 'wait' } | { readonly kind: 'failed'; readonly cause: string };

@@ -1,10 +1,5 @@
 import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
 
-/** Whether the service is anything but stopped by an operator. */
-export function isMeantToRun({ wantedRunning, crashed }: RuntimeStatus): boolean {
-  return wantedRunning || crashed === true;
-}
-
 /** The status of a component from those of its own unit and of the other units that run its release. */
 export function groupStatus(own: RuntimeStatus, others: readonly RuntimeStatus[]): RuntimeStatus {
   const all = [own, ...others];

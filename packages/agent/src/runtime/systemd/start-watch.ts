@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessIdentity } from '../../host/process-table.ts';
-import { startFailed } from '../service/error-line.ts';
+import { restartedBy, type StartVerdict, startFailed } from '../service/error-line.ts';
 import { describeEnd, type UnitView } from './unit-properties.ts';
 
 const POLL_MS = 200;
@@ -20,13 +20,8 @@ export interface StartSample {
   readonly activating?: boolean;
 }
 
-/** The verdict from the polls so far. */
-export type StartVerdict =
-  | { readonly kind: 'stable' }
-  | { readonly kind: 'wait' }
-  /** systemd has given up (start limit), though more restarts are tolerated. */
-  | { readonly kind: 'start_again' }
-  | { readonly kind: 'failed'; readonly cause: string };
+/** `start_again`: systemd has given up (start limit), though more restarts are tolerated. */
+type UnitVerdict = StartVerdict | { readonly kind: 'start_again' };
 
 /**
  * Evaluates a start from a series of polls, because a successful `systemctl start` proves nothing. A service is up when
@@ -48,7 +43,7 @@ export class StartEvaluator {
     this.#conditionsCheckedBefore = conditionsCheckedBefore;
   }
 
-  evaluate({ view, main, worker, checksum, respawns = 0 }: StartSample, nowMs: number): StartVerdict {
+  evaluate({ view, main, worker, checksum, respawns = 0 }: StartSample, nowMs: number): UnitVerdict {
     // systemd counts a restart when it queues the job for it, not while the unit waits for that
     const awaited = view.subState.startsWith('auto-restart') && !view.jobQueued;
     const restarts = this.#restartsBefore + view.restarts + Number(awaited);
@@ -72,7 +67,8 @@ export class StartEvaluator {
 
   #failure(view: UnitView, restarts: number): string | undefined {
     // reset-failed zeroed the counter, so a crash that happened before the first poll is counted too.
-    if (restarts > this.#toleratedRestarts) return `${describeEnd(view)}, and ${this.#restarted(restarts)}`;
+    if (restarts > this.#toleratedRestarts)
+      return `${describeEnd(view)}, and ${restartedBy('systemd', restarts, this.#toleratedRestarts)}`;
     if (view.activeState === 'failed') return describeEnd(view);
     if (view.activeState !== 'inactive' || view.jobQueued) return undefined;
     if (view.conditionCheckedAt === this.#conditionsCheckedBefore) {
@@ -81,12 +77,7 @@ export class StartEvaluator {
     return view.conditionMet ? describeEnd(view) : 'a condition of the unit was not met';
   }
 
-  #restarted(restarts: number): string {
-    if (this.#toleratedRestarts === 0) return 'systemd restarted it';
-    return `systemd restarted it ${restarts} times (the limit is ${this.#toleratedRestarts})`;
-  }
-
-  #startOver(): StartVerdict {
+  #startOver(): UnitVerdict {
     this.#processes = undefined;
     return { kind: 'wait' };
   }

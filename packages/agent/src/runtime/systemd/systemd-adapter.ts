@@ -11,7 +11,7 @@ import {
 } from '../contract/runtime-adapter.ts';
 import { FileAdapter } from '../files/file-adapter.ts';
 import type { Systemctl } from './systemctl.ts';
-import { type SystemdParts, SystemdService } from './systemd-service.ts';
+import { type SystemdParts, SystemdService, type SystemdUnit } from './systemd-service.ts';
 import { UnitGroup } from './unit-group.ts';
 import { UnitHooks } from './unit-hooks.ts';
 import { unitsRunning } from './units-running.ts';
@@ -19,17 +19,10 @@ import { unitsRunning } from './units-running.ts';
 const LIST_IT = 'add it to runtime.additional_units in agent.yaml';
 
 /** A component that runs under systemd, from the agent's configuration. */
-export interface SystemdComponent extends DownloadPolicy {
-  /** Full name of the unit, e.g. `cometbft.service`. */
-  readonly unit: string;
-  readonly installPath: string;
+export interface SystemdComponent extends DownloadPolicy, SystemdUnit {
   readonly releasesDir?: string | null;
   readonly configRoots: readonly string[];
-  readonly dataDir: string;
   readonly hookPrograms?: readonly string[];
-  readonly holdDir?: string;
-  /** Only the unit's main process is the component; the others outlive it by design (`KillMode=process`). */
-  readonly childrenStay?: boolean;
   /** Every unit that runs this release, in start order and including `unit`. Default: only `unit`. */
   readonly releaseUnits?: readonly ReleaseUnit[];
 }
@@ -139,7 +132,7 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     return this.#service.release();
   }
 
-  reloadDaemon(): Promise<void> {
+  override reloadDaemon(): Promise<void> {
     return this.#service.reloadDaemon();
   }
 

@@ -290,7 +290,9 @@ export class SystemdService {
   /** Read once per state of a loaded unit, since reading syncs the journal. Null too when it cannot be read. */
   async #lastEvent({ times: { changed } }: UnitView): Promise<UnitEvent | null> {
     if (changed === 0 || this.#journalRead?.changed !== changed) {
-      this.#journalRead = { changed, event: await this.#log.lastEvent().catch(() => null) };
+      const event = await this.#log.lastEvent().catch(() => undefined);
+      if (event === undefined) return null; // not remembered, or a crash would count as an operator's stop for good
+      this.#journalRead = { changed, event };
     }
     return this.#journalRead.event;
   }

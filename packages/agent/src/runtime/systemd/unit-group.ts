@@ -1,7 +1,7 @@
 import { removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
-import { groupStatus, isMeantToRun } from './group-status.ts';
+import { isMeantToRun, RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
+import { groupStatus } from './group-status.ts';
 import type { SystemdService } from './systemd-service.ts';
 
 /**

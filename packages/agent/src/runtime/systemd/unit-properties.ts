@@ -1,34 +1,5 @@
 import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
-import { namesIn, readProperties } from './unit-values.ts';
-
-/** The properties requested from `systemctl show`. It prints them in its own order, so values are found by name. */
-export const UNIT_PROPERTIES = [
-  'LoadState',
-  'ActiveState',
-  'SubState',
-  'Job',
-  'MainPID',
-  'NRestarts',
-  'ControlGroup',
-  'NeedDaemonReload',
-  'Result',
-  'ExecMainCode',
-  'ExecMainStatus',
-  'ConditionResult',
-  'ConditionTimestampMonotonic',
-  'InactiveExitTimestampMonotonic',
-  'ActiveExitTimestampMonotonic',
-  'ExecMainExitTimestampMonotonic',
-  'InactiveEnterTimestampMonotonic',
-  'StateChangeTimestampMonotonic',
-  'Restart',
-  'KillMode',
-  'KillSignal',
-  'RootDirectory',
-  'InvocationID',
-  'FragmentPath',
-  'DropInPaths',
-] as const;
+import { namesIn, type Properties, propertiesReadBy, readProperties } from './unit-values.ts';
 
 /** A snapshot of a unit's state, as systemd reported it. */
 export interface UnitView {
@@ -73,14 +44,17 @@ export interface UnitView {
 /** CLD_KILLED and CLD_DUMPED of waitid(2): the main process was killed by a signal. */
 const ENDED_BY_SIGNAL = ['2', '3'];
 
+/** The properties requested from `systemctl show`. It prints them in its own order, so values are found by name. */
+export const UNIT_PROPERTIES = propertiesReadBy(unitViewOf);
+
 /** Reads the KEY=VALUE lines of `systemctl show`; a property that systemd left out is ''. */
 export function parseUnit(output: string): UnitView {
   return unitViewOf(readProperties(output));
 }
 
 /** @param values by name, as `systemctl show` prints them */
-export function unitViewOf(values: ReadonlyMap<string, string>): UnitView {
-  const value = (key: (typeof UNIT_PROPERTIES)[number]) => values.get(key) ?? '';
+export function unitViewOf(values: Properties): UnitView {
+  const value = (key: string) => values.get(key) ?? '';
   const mainPid = Number(value('MainPID'));
   return {
     loadState: value('LoadState'),

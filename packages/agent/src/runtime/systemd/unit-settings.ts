@@ -1,32 +1,4 @@
-import { namesIn } from './unit-values.ts';
-
-/** The properties that describe a unit's configuration. `UNIT_PROPERTIES` describe its current state. */
-export const UNIT_SETTINGS = [
-  'Id',
-  'LoadState',
-  'ActiveState',
-  'Job',
-  'ConditionResult',
-  'Type',
-  'Transient',
-  'RemainAfterExit',
-  'RefuseManualStart',
-  'RefuseManualStop',
-  'TimeoutStartUSec',
-  'TimeoutStopUSec',
-  'JobTimeoutUSec',
-  'JobRunningTimeoutUSec',
-  'KillMode',
-  'SendSIGKILL',
-  'SuccessAction',
-  'FailureAction',
-  'StartLimitAction',
-  'ExecStartPre',
-  'OnFailure',
-  'OnSuccess',
-  'TriggeredBy',
-  ...['RequiredBy', 'RequisiteOf', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo'],
-] as const;
+import { namesIn, type Properties, propertiesReadBy } from './unit-values.ts';
 
 /** A unit's configuration, as systemd has loaded it. */
 export interface UnitSettings {
@@ -64,9 +36,12 @@ const DRASTIC = [
   ['StartLimitAction', 'none'],
 ] as const;
 
-export function parseSettings(values: ReadonlyMap<string, string>): UnitSettings {
-  const value = (key: (typeof UNIT_SETTINGS)[number]) => values.get(key) ?? '';
-  const is = (key: (typeof UNIT_SETTINGS)[number]) => value(key) === 'yes';
+/** The properties that describe a unit's configuration. `UNIT_PROPERTIES` describe its current state. */
+export const UNIT_SETTINGS = propertiesReadBy(parseSettings);
+
+export function parseSettings(values: Properties): UnitSettings {
+  const value = (key: string) => values.get(key) ?? '';
+  const is = (key: string) => value(key) === 'yes';
   const stopped = ['RequiredBy', 'RequisiteOf', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo'] as const;
   return {
     id: value('Id'),

@@ -16,3 +16,13 @@ export function namesIn(value: string): string[] {
   const words = value.split(' ').filter((word) => word !== '');
   return words.map((word) => /^"(.*)"$/.exec(word)?.[1]?.replace(/\\(.)/g, '$1') ?? word);
 }
+
+/** A unit's properties by name, as systemd prints them. */
+export type Properties = Pick<ReadonlyMap<string, string>, 'get'>;
+
+/** The names that a parser reads, which are those to ask systemd for. It must read each of them unconditionally. */
+export function propertiesReadBy(parse: (values: Properties) => unknown): readonly string[] {
+  const names = new Set<string>();
+  parse({ get: (name) => void names.add(name) });
+  return [...names];
+}

@@ -1,5 +1,6 @@
-import { chmod, lchown, mkdir, open } from 'node:fs/promises';
+import { chmod, lchown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncFolder } from '../../host/atomic-file.ts';
 import { type FileHashes, hashFileIfThere } from '../../host/file-hash.ts';
 import { requireFreeSpace } from '../../host/free-space.ts';
 import { HostError } from '../../host/host-error.ts';
@@ -58,10 +59,7 @@ export async function setOwnerAndMode(
 export async function syncTree(root: string, entries: readonly TreeEntry[]): Promise<void> {
   const paths = [...entries.filter(({ type }) => type === 'file').map(({ path }) => path), ...directoriesOf(entries)];
   const work = async () => {
-    for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
-      const file = await open(join(root, path), 'r');
-      await file.sync().finally(() => file.close());
-    }
+    for (let path = paths.pop(); path !== undefined; path = paths.pop()) await syncFolder(join(root, path));
   };
   await Promise.all(Array.from({ length: SYNCS_AT_ONCE }, work));
 }

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { orNullOn } from '../../errors/agent-error.ts';
 import { checksumOf, type FileHashes } from '../../host/file-hash.ts';
 import { programType } from '../../host/file-type.ts';
+import { parseJson } from '../../host/record-file.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { isKeyFile } from './protected-files.ts';
 import { contentOf, entryOnDisk, isCode, lstatIfThere, type TreeEntry } from './tree-entry.ts';
@@ -99,12 +100,7 @@ function readInventory(binary: string): Inventory | null {
 }
 
 function parse(path: string): Inventory | null {
-  try {
-    const inventory = JSON.parse(readFileSync(path, 'utf8')) as Inventory | null;
-    if (inventory?.format !== 1 || typeof inventory.root !== 'string' || !Array.isArray(inventory.entries)) return null;
-    return inventory.entries.every((entry) => typeof entry?.path === 'string') ? inventory : null;
-  } catch (error) {
-    if (error instanceof SyntaxError || errnoOf(error) === 'ENOENT') return null;
-    throw error;
-  }
+  const inventory = parseJson<Inventory>(orNullOn(['ENOENT'], () => readFileSync(path, 'utf8')) ?? 'null');
+  if (inventory?.format !== 1 || typeof inventory.root !== 'string' || !Array.isArray(inventory.entries)) return null;
+  return inventory.entries.every((entry) => typeof entry?.path === 'string') ? inventory : null;
 }

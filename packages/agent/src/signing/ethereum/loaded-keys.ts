@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { readClientToken } from '../../probes/authorization.ts';
-import { causeOf, ProbeFailure } from '../../probes/http-exchange.ts';
+import { namingFailure, ProbeFailure } from '../../probes/http-exchange.ts';
 import { lacksRoute, listIn, textAt } from '../../probes/json-fields.ts';
 import { type Endpoint, messageIn, requestJson } from '../../probes/json-request.ts';
 
@@ -85,16 +85,13 @@ async function listKeys(endpoints: ReadonlyMap<string, EndpointConfig>): Promise
 
 /** Null if the client has no such list. Any other failure must not look like an empty one. */
 async function keysAt(name: string, endpoint: EndpointConfig, path: string, field: string): Promise<string[] | null> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  try {
+  return namingFailure(`GET ${path} on endpoint ${name}`, TIMEOUT_MS, async (signal) => {
     const response = await requestJson(await connectionTo(endpoint), path, signal);
     if (lacksRoute(response) || OTHER_WALLET.test(messageIn(response.body))) return null;
     const keys = listIn(response).map((entry) => textAt(entry, field).toLowerCase());
     if (keys.every((key) => /^0x[\da-f]{96}$/.test(key))) return keys;
     throw new ProbeFailure(`answered a ${field} that is not a public key`);
-  } catch (error) {
-    throw new ProbeFailure(`GET ${path} on endpoint ${name} ${causeOf(error, signal, TIMEOUT_MS)}`, { cause: error });
-  }
+  });
 }
 
 async function connectionTo({ url, auth }: EndpointConfig): Promise<Endpoint> {

@@ -5,7 +5,7 @@ import { adapterFor, sharedByAdapters } from '../../components/component-adapter
 import { checkpointsFor } from '../../components/component-checkpoints.ts';
 import { loadAgentConfig } from '../../config/agent-config.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
-import { runSupervisor } from '../../runtime/process/run-supervisor.ts';
+import { Supervisor } from '../../runtime/process/supervisor.ts';
 import { SUPERVISE } from '../../runtime/process/supervisor-command.ts';
 import { hasStaleReserve, reserveOf } from '../../upgrade/attempt/rollback-reserve.ts';
 import { sweepCheckpoints } from '../../upgrade/checkpoint-expiry.ts';
@@ -51,5 +51,5 @@ async function drive({ configFile, command }: DrivenUpgrade): Promise<void> {
 }
 
 const [, , first = '', folder = ''] = process.argv;
-if (first === SUPERVISE) await runSupervisor(folder);
+if (first === SUPERVISE) await Supervisor.run(folder);
 else await drive(JSON.parse(first));

@@ -1,5 +1,5 @@
 import { AgentError } from '../../errors/agent-error.ts';
-import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { type ActionParams, configPathsOf, type UpgradeAction } from '../executor/action.ts';
 import { checkConfigs, checkEdits } from './check-configs.ts';
 import { reportDrift } from './config-drift.ts';
 
@@ -10,20 +10,12 @@ export const backupState: UpgradeAction = {
   isAlreadyDone: ({ runtime, backupDir }) => runtime.isBackedUp(backupDir),
   check: async (params) => {
     const findings = await checkConfigs(params);
-    await params.runtime.checkBackup?.(
-      params.backupDir,
-      params.configFiles.map(({ path }) => path),
-    );
+    await params.runtime.checkBackup?.(params.backupDir, configPathsOf(params));
     return findings;
   },
   execute: async (params) => {
     await checkBeforeBackup(params);
-    const { runtime, backupDir, configFiles, signal } = params;
-    await runtime.backupState(
-      backupDir,
-      configFiles.map(({ path }) => path),
-      signal,
-    );
+    await params.runtime.backupState(params.backupDir, configPathsOf(params), params.signal);
   },
   // The backup is kept for the operator to investigate (spec "Action Primitives").
   compensate: async () => undefined,

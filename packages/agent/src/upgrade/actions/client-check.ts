@@ -1,17 +1,17 @@
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import type { Preset, Query, Recognition } from '@hoodcloud/contracts/presets/clients/preset';
+import { type Preset, type Query, type Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
-import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
 import { optionValues } from '../../discovery/commands/arguments.ts';
 import { variablesOf } from '../../discovery/commands/unit-command.ts';
-import { query } from '../../discovery/live/query-node.ts';
 import { type ClientFacts, forkSign, needsBinaryBanner } from '../../discovery/rules/fork-signs.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { probeOf } from '../../probes/component-probes.ts';
-import type { ActionParams } from '../executor/action.ts';
+import { valueAt } from '../../probes/json-fields.ts';
+import { query } from '../../probes/json-request.ts';
+import { type ActionParams } from '../executor/action.ts';
 
 export type ClientCheck = Pick<
   ActionParams,
@@ -57,9 +57,8 @@ async function factsOf(client: Recognition, { runtime, probes, signal }: ClientC
   const ask = async (wanted: Query | undefined): Promise<string | null> => {
     const endpoint = wanted && probes?.endpoint(wanted.endpoint);
     if (!wanted || !endpoint) return null;
-    const path = parseJsonPath(wanted.value) ?? [];
-    const { depth, value } = selectJson(await query(endpoint, wanted.request, TIMEOUT_MS), path);
-    return depth === path.length && typeof value === 'string' ? value : null;
+    const value = valueAt(await query(endpoint, wanted.request, TIMEOUT_MS), wanted.value);
+    return typeof value === 'string' ? value : null;
   };
   const [reported, chain] = await Promise.all([
     ask(client.version.query),

@@ -1,9 +1,8 @@
-import { AgentError } from '../../errors/agent-error.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
 import { ensureStopped } from './ensure-stopped.ts';
 import { lockInstaller } from './stop-conditions.ts';
-import { knownArtifact, requireWantedChecksum } from './wanted-checksum.ts';
+import { requireAcquired, requireWantedChecksum } from './wanted-checksum.ts';
 
 /** Swaps the artifact. */
 export const installArtifact: UpgradeAction = {
@@ -12,10 +11,7 @@ export const installArtifact: UpgradeAction = {
   isAlreadyDone: (params) => params.runtime.isArtifactInstalled(requireWantedChecksum(params)),
   execute: async (params) => {
     await ensureStopped(params);
-    const handle = await params.runtime.findAcquiredArtifact(knownArtifact(params));
-    if (handle === null) {
-      throw new AgentError('artifact_missing', `the downloaded ${params.artifact.name} disappeared: try again`);
-    }
+    const handle = await requireAcquired(params);
     await params.runtime.installArtifact(handle, params.backupDir, params.signal);
   },
   compensate: async (params) => {

@@ -5,7 +5,6 @@ import { ageMs } from '../../host/process-table.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { errorLine } from '../../runtime/service/error-line.ts';
 import type { ActionBudgets, ActionParams } from '../executor/action.ts';
-import { startOptions } from './start-options.ts';
 
 const POLL_MS = 200;
 /** Enough for a Go stack trace. */
@@ -33,7 +32,8 @@ export async function startAndWatch(start: Start, wanted: string | null): Promis
   const { runtime, budgets } = start;
   const signal = AbortSignal.any([start.signal, timeoutSignal(budgets.startMs)]);
   for (;;) {
-    await runtime.start({ ...startOptions(budgets, signal), leaveActivating: true });
+    const { stableMs, toleratedRestarts } = budgets;
+    await runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: true });
     const status = await watchNode(start, wanted);
     if (status.activating && signal.aborted) return 'activating';
     if (status.state === 'running') return 'running';

@@ -1,5 +1,5 @@
 import { AgentError } from '../../errors/agent-error.ts';
-import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import type { UpgradeAction } from '../executor/action.ts';
 import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
 import { LOCK_WAIT_MS, lockInstaller } from './stop-conditions.ts';
 import { waitOutStop } from './wait-out-stop.ts';
@@ -14,7 +14,9 @@ export const startNode: UpgradeAction = {
     const status = await params.runtime.status();
     if (!params.before.wantedRunning) return !status.held; // left stopped, and its operator can start it
     // After a crash it may not have been watched for long enough. Starting a running service only watches it.
-    return !params.inDoubt && !status.held && status.state === 'running' && runsWanted(params, status.runningChecksum);
+    const isUp = !params.inDoubt && !status.held && status.state === 'running';
+    // What runs counts, not what was started, because `Restart=always` may have restarted the old version.
+    return isUp && status.runningChecksum === requireWantedChecksum(params);
   },
   execute: async (params) => {
     // A node that is still activating goes on to the health check, which knows how long its migration may take.
@@ -37,8 +39,3 @@ export const startNode: UpgradeAction = {
   },
   undoTimeoutMs: () => null,
 };
-
-/** Checks what is running, not what was started, because `Restart=always` may have restarted the old version. */
-function runsWanted(params: ActionParams, runningChecksum: string | null): boolean {
-  return runningChecksum === requireWantedChecksum(params);
-}

@@ -1,6 +1,6 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import { knownChecksum } from '../../runtime/contract/known-checksum.ts';
-import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import type { ArtifactHandle, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams } from '../executor/action.ts';
 
 type Known = Pick<ActionParams, 'artifact' | 'installedChecksum'>;
@@ -21,4 +21,11 @@ export function requireWantedChecksum(known: Known): string {
 export function knownArtifact(known: Known): WantedArtifact {
   const installedChecksum = wantedChecksum(known);
   return installedChecksum === null ? known.artifact : { ...known.artifact, installedChecksum };
+}
+
+/** The download of this attempt, which an earlier step has verified. */
+export async function requireAcquired(params: ActionParams): Promise<ArtifactHandle> {
+  const handle = await params.runtime.findAcquiredArtifact(knownArtifact(params));
+  if (handle !== null) return handle;
+  throw new AgentError('artifact_missing', `the downloaded ${params.artifact.name} disappeared: try again`);
 }

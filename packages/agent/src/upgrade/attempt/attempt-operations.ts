@@ -8,8 +8,8 @@ import { isConfigInPlace } from '../actions/edited-configs.ts';
 import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import { wentAllTheWay } from '../executor/attempt-progress.ts';
 import type { Component } from '../executor/component.ts';
-import type { ExecutionProgress } from '../executor/executor.ts';
-import type { AttemptCommand, PreparedSteps } from '../record/attempt-command.ts';
+import type { ExecutionOutcome, ExecutionProgress } from '../executor/executor.ts';
+import { type AttemptCommand, type PreparedSteps, recordedCommand } from '../record/attempt-command.ts';
 import {
   type AttemptRecord,
   goBackFromHere,
@@ -20,7 +20,7 @@ import {
   unknownAttempt,
 } from '../record/attempt-record.ts';
 import { resultOf } from '../record/attempt-result.ts';
-import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
+import { recordedRequest } from '../record/upgrade-request.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt } from './begin-attempt.ts';
 import { forgetOld } from './forget-old.ts';
@@ -32,6 +32,7 @@ import { writtenConfigs } from './written-configs.ts';
 /** The code for an undo that an operator requested on the host. */
 const ROLLED_BACK_LOCALLY = 'rolled_back_by_hand';
 
+type RunSteps = (way: 'upgrade' | 'confirmation') => Promise<ExecutionOutcome>;
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
 
 /** Performs each UPGRADE, COMPENSATE and CONFIRM of an attempt once. The caller must serialize the calls. */
@@ -154,21 +155,16 @@ export class AttemptOperations {
    * control plane's original command, so that it learns what happened.
    */
   async takeBack(record: AttemptRecord, component: Component): Promise<CommandResult> {
-    const operation = undoingOperation(record);
-    const commanded = record.operations[operation];
-    if (commanded === undefined) throw unknownAttempt(record.attemptId);
+    const order = recordedCommand(record, undoingOperation(record), component);
     goBackFromHere(record, ROLLED_BACK_LOCALLY, 'an operator requested the rollback on the host');
-    const request = { ...recordedRequest(record), operation } as const;
-    return this.#run(record, { ...commanded, request, payload: record.payload, component });
+    return this.#run(record, order);
   }
 
   /** Resumes an interrupted attempt in its recorded direction. */
   async goOn(record: AttemptRecord, component: Component): Promise<CommandResult> {
     const [open] = openOperations(record);
     if (open === undefined) throw unknownAttempt(record.attemptId);
-    const [operation, commanded] = open;
-    const request = { ...recordedRequest(record), operation };
-    return this.resume(record, { ...commanded, request, payload: record.payload, component });
+    return this.resume(record, recordedCommand(record, open[0], component));
   }
 
   /** Whether an operation of the attempt is running right now. */
@@ -200,7 +196,7 @@ export class AttemptOperations {
     const upgrade = recordedRequest(record);
     // A node that was left stopped has had no health check, so its `after_health` hooks do not run.
     if (record.before.wantedRunning && confirmationRunsSteps(upgrade.hooks)) {
-      const reported = await this.#runStepsOfConfirmation(record, order, upgrade);
+      const reported = await this.#runStepsOfConfirmation(record, order);
       if (reported !== null) return reported;
     }
     await order.component.runtime.confirm(backupDirOf(order.component, record.attemptId), order.armed?.checksum);
@@ -213,26 +209,13 @@ export class AttemptOperations {
    * becomes the result of the confirmation.
    * @returns null if all succeed
    */
-  async #runStepsOfConfirmation(
-    record: AttemptRecord,
-    order: AttemptCommand,
-    upgrade: UpgradeRequest,
-  ): Promise<CommandResult | null> {
-    const { commandId, deadlineAtMs, component } = order;
-    record.operations.CONFIRM = { commandId, deadlineAtMs, result: null, acknowledged: false };
-    const report = (progress: ExecutionProgress) => this.#onProgress(commandId, record.attemptId, progress);
-    this.#underWay.add(record.attemptId);
-    try {
-      const outcome = await runAttempt(this.#environment, component, record, upgrade, report, {
-        way: 'confirmation',
-        due: order.armed?.due,
-      });
+  #runStepsOfConfirmation(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult | null> {
+    return this.#whileUnderWay(record, order, async (run, settle) => {
+      const outcome = await run('confirmation');
       if (outcome === 'completed') return null;
       record.outcome = outcome;
-      return await this.#settle(record, { ...order, request: { ...upgrade, operation: 'CONFIRM' } }, outcome);
-    } finally {
-      this.#underWay.delete(record.attemptId);
-    }
+      return settle(outcome);
+    });
   }
 
   /**
@@ -240,32 +223,34 @@ export class AttemptOperations {
    * that it was received, so the record is completed now, regardless of the deadline.
    */
   async #finishUnwritten(record: AttemptRecord, component: Component): Promise<void> {
-    const commanded = record.operations.UPGRADE;
-    if (record.outcome !== null || commanded === undefined) return;
-    const request = { ...recordedRequest(record), operation: 'UPGRADE' } as const;
-    await this.#run(record, { ...commanded, request, payload: record.payload, component });
+    if (record.outcome !== null || record.operations.UPGRADE === undefined) return;
+    await this.#run(record, recordedCommand(record, 'UPGRADE', component));
   }
 
   /** Runs the attempt in its record's direction and settles the operation. */
-  async #run(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult> {
-    this.#underWay.add(record.attemptId);
-    try {
-      return await this.#runAlone(record, order);
-    } finally {
-      this.#underWay.delete(record.attemptId);
-    }
+  #run(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult> {
+    return this.#whileUnderWay(record, order, async (run, settle) => {
+      record.outcome ??= await run('upgrade');
+      await this.#environment.faultPoint('before-outcome');
+      return settle(record.outcome);
+    });
   }
 
-  async #runAlone(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult> {
-    const { commandId, deadlineAtMs, request, component } = order;
+  /** Opens the command's operation in the record. Its steps are those of the recorded request, not of the command. */
+  async #whileUnderWay<T>(
+    record: AttemptRecord,
+    order: AttemptCommand,
+    work: (run: RunSteps, settle: (outcome: OperationOutcome) => Promise<CommandResult>) => Promise<T>,
+  ): Promise<T> {
+    const { commandId, deadlineAtMs, request, component, armed } = order;
     record.operations[request.operation] = { commandId, deadlineAtMs, result: null, acknowledged: false };
     const report = (progress: ExecutionProgress) => this.#onProgress(commandId, record.attemptId, progress);
     const upgrade = recordedRequest(record);
-    record.outcome ??= await runAttempt(this.#environment, component, record, upgrade, report, {
-      due: order.armed?.due,
-    });
-    await this.#environment.faultPoint('before-outcome');
-    return this.#settle(record, { ...order, request: { ...upgrade, operation: request.operation } }, record.outcome);
+    this.#underWay.add(record.attemptId);
+    return work(
+      (way) => runAttempt(this.#environment, component, record, upgrade, report, { way, due: armed?.due }),
+      (outcome) => this.#settle(record, { ...order, request: { ...upgrade, operation: request.operation } }, outcome),
+    ).finally(() => this.#underWay.delete(record.attemptId));
   }
 
   /** Reports the result even if it cannot be saved, because after a restart the work would be found done anyway. */

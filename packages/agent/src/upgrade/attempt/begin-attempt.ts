@@ -1,10 +1,9 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import { ageMs } from '../../host/process-table.ts';
-import type { RuntimeAdapter, RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import { isMeantToRun, type RuntimeAdapter, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import type { BeforeState } from '../executor/action.ts';
-import { newProgress } from '../executor/attempt-progress.ts';
 import type { AttemptCommand } from '../record/attempt-command.ts';
-import type { AttemptRecord } from '../record/attempt-record.ts';
+import { type AttemptRecord, newRecord } from '../record/attempt-record.ts';
 
 /**
  * Creates the record of a new attempt, with the service's current state. It is not saved yet.
@@ -15,20 +14,9 @@ export async function beginAttempt(
   now: number,
 ): Promise<AttemptRecord> {
   const before = await findBeforeState(component.runtime, request.budgets.stableMs);
-  return {
-    format: 1,
-    attemptId: request.attemptId,
-    binaryName: request.binaryName,
-    payload,
-    before: { ...before, wantedRunning: before.wantedRunning || order.wantedRunning === true },
-    progress: newProgress(),
-    outcome: null,
-    operations: {},
-    logTail: [],
-    confirmed: false,
-    createdAtMs: now,
-    ...(undoes !== undefined && { undoes }),
-  };
+  const attempt = { attemptId: request.attemptId, binaryName: request.binaryName, payload, createdAtMs: now };
+  const wantedRunning = before.wantedRunning || order.wantedRunning === true;
+  return { ...newRecord(attempt, { ...before, wantedRunning }), ...(undoes !== undefined && { undoes }) };
 }
 
 /**
@@ -45,12 +33,14 @@ export async function findBeforeState(runtime: RuntimeAdapter, stableMs: number)
   }
   const { mainPid, mainPidStartedAt, installedChecksum, runningChecksum } = status;
   const crashed = await isCrashing(status, stableMs);
-  return { wantedRunning: shouldRun(status), crashed, mainPid, mainPidStartedAt, installedChecksum, runningChecksum };
-}
-
-/** Only a service that somebody stopped is left stopped; one that crashed or halted is started. */
-export function shouldRun({ wantedRunning, crashed }: RuntimeStatus): boolean {
-  return wantedRunning || crashed === true;
+  return {
+    wantedRunning: isMeantToRun(status),
+    crashed,
+    mainPid,
+    mainPidStartedAt,
+    installedChecksum,
+    runningChecksum,
+  };
 }
 
 /** A node in a crash loop is found running now and then, but never for its stable time. */

@@ -1,13 +1,13 @@
 import { fromJson } from '@bufbuild/protobuf';
 import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
+import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
 import { undoableActions } from '../actions/action-list.ts';
 import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import type { Component } from '../executor/component.ts';
-import type { AttemptRecord } from '../record/attempt-record.ts';
+import { type AttemptRecord, goBackFromHere, newRecord } from '../record/attempt-record.ts';
 import { readPayload } from '../record/upgrade-request.ts';
 import { backupDirOf } from './attempt-run.ts';
-import { shouldRun } from './begin-attempt.ts';
 
 /**
  * Rebuilds the record of an attempt that has a backup but whose record was quarantined as unreadable. Its progress is
@@ -24,34 +24,16 @@ export async function rebuildLostRecord(
   if (manifest === null) return null;
   const request = readPayload(fromJson(UpgradePayloadSchema, payload));
   const status = await component.runtime.status();
-  const record: AttemptRecord = {
-    format: 1,
-    attemptId,
-    binaryName: component.binaryName,
-    payload,
-    before: {
-      wantedRunning: shouldRun(status) || status.held, // held: the attempt stopped it
-      mainPid: null,
-      mainPidStartedAt: null,
-      installedChecksum: manifest.releaseChecksum ?? manifest.artifact?.content?.originalChecksum ?? null,
-      runningChecksum: null,
-    },
-    progress: {
-      direction: 'undo',
-      steps: [],
-      installedChecksum: null,
-      failure: {
-        code: 'record_lost',
-        message: 'the record of this attempt was unreadable, so everything was restored from its backup',
-        action: null,
-      },
-    },
-    outcome: null,
-    operations: {},
-    logTail: [],
-    confirmed: false,
-    createdAtMs: now,
-  };
+  const attempt = { attemptId, binaryName: component.binaryName, payload, createdAtMs: now };
+  const record = newRecord(attempt, {
+    wantedRunning: isMeantToRun(status) || status.held, // held: the attempt stopped it
+    mainPid: null,
+    mainPidStartedAt: null,
+    installedChecksum: manifest.releaseChecksum ?? manifest.artifact?.content?.originalChecksum ?? null,
+    runningChecksum: null,
+  });
+  const why = 'the record of this attempt was unreadable, so everything was restored from its backup';
+  goBackFromHere(record, 'record_lost', why);
   const actions = withCheckpoint(undoableActions(request.hooks), component, record, request);
   record.progress.steps = actions.map(({ name }) => ({
     name,

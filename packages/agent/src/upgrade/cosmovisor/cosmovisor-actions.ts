@@ -1,9 +1,8 @@
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
-import { AgentError } from '../../errors/agent-error.ts';
 import type { Cosmovisor, CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import { checkBeforeBackup } from '../actions/backup-state.ts';
 import { ensureStopped } from '../actions/ensure-stopped.ts';
-import { knownArtifact, requireWantedChecksum, wantedChecksum } from '../actions/wanted-checksum.ts';
+import { requireAcquired, requireWantedChecksum, wantedChecksum } from '../actions/wanted-checksum.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
@@ -113,10 +112,7 @@ async function letCosmovisorSwitch(fork: Fork, params: ActionParams): Promise<bo
 
 async function place(fork: Fork, params: ActionParams): Promise<void> {
   if (fork.move === null || (await isPlaced(fork, params))) return;
-  const handle = await params.runtime.findAcquiredArtifact(knownArtifact(params));
-  if (handle === null) {
-    throw new AgentError('artifact_missing', `the downloaded ${params.artifact.name} disappeared: try again`);
-  }
+  const handle = await requireAcquired(params);
   await fork.cosmovisor.place(fork.move, handle.location);
 }
 

@@ -140,3 +140,7 @@ export interface BeforeState {
   readonly installedChecksum: string | null;
   readonly runningChecksum: string | null;
 }
+
+export function configPathsOf({ configFiles }: Pick<ActionParams, 'configFiles'>): string[] {
+  return configFiles.map(({ path }) => path);
+}

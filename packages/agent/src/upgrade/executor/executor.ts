@@ -247,3 +247,8 @@ function end({ now }: Execution, entry: StepEntry, state: StepState, errorMessag
   Object.assign(entry, { state, errorMessage: errorMessage ?? entry.errorMessage });
   if (state !== 'compensated' && state !== 'compensate_failed') entry.durationMs = now() - entry.startedAtMs;
 }
+
+const ignore = async (): Promise<void> => undefined;
+
+/** For steps that keep no record and report nothing. After a crash they start over. */
+export const UNRECORDED = { save: ignore, onSaveFailed: ignore, beforeUndo: ignore, onProgress: ignore };

@@ -1,7 +1,7 @@
-import { get } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { send } from '../../probes/http-exchange.ts';
 
 const TIMEOUT_MS = 2_000;
 
@@ -17,7 +17,8 @@ export async function readStoredHeight(dataDir: string): Promise<number | null> 
       (await readTextIfThere(join(dataDir, '..', 'config', 'config.toml')));
     const address = rpcAddressIn(config ?? '');
     if (address === null) return null;
-    const height = /"latest_block_height":\s*"(\d+)"/.exec(await fetchText(`http://${address}/status`))?.[1];
+    const response = await send(new URL(`http://${address}/status`), AbortSignal.timeout(TIMEOUT_MS));
+    const height = /"latest_block_height":\s*"(\d+)"/.exec(await text(response))?.[1];
     return height === undefined ? null : Number(height);
   } catch {
     return null; // Optional evidence: most nodes are swapped by their log or plan file.
@@ -30,11 +31,4 @@ export function rpcAddressIn(config: string): string | null {
   const [, host, port] = /^\s*laddr\s*=\s*["']tcp:\/\/([\w.:[\]-]*):(\d+)["']/m.exec(section) ?? [];
   if (host === undefined || port === undefined) return null;
   return `${['', '0.0.0.0', '[::]'].includes(host) ? '127.0.0.1' : host}:${port}`;
-}
-
-function fetchText(url: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const options = { agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) } as const;
-    get(url, options, (response) => resolve(text(response))).on('error', reject);
-  });
 }

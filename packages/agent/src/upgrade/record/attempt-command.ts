@@ -1,8 +1,8 @@
 import type { JsonValue } from '@bufbuild/protobuf';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import type { Component } from '../executor/component.ts';
-import type { AttemptRecord } from './attempt-record.ts';
-import type { UpgradeRequest } from './upgrade-request.ts';
+import { type AttemptRecord, unknownAttempt } from './attempt-record.ts';
+import { recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
 
 /** The steps before the stop, if they ran before the attempt began. */
 export type PreparedSteps = Pick<AttemptRecord, 'progress' | 'configDrifts'>;
@@ -30,4 +30,15 @@ export interface ArmedBeside {
   readonly checksum: string;
   /** Aborts when its swap is due. */
   readonly due: AbortSignal;
+}
+
+/** The command that began one of a record's operations, to continue it. */
+export function recordedCommand(
+  record: AttemptRecord,
+  operation: UpgradeRequest['operation'],
+  component: Component,
+): AttemptCommand {
+  const commanded = record.operations[operation];
+  if (commanded === undefined) throw unknownAttempt(record.attemptId);
+  return { ...commanded, request: { ...recordedRequest(record), operation }, payload: record.payload, component };
 }

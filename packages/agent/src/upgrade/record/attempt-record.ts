@@ -3,7 +3,7 @@ import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { AgentError } from '../../errors/agent-error.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import type { BeforeState } from '../executor/action.ts';
-import type { AttemptProgress } from '../executor/attempt-progress.ts';
+import { type AttemptProgress, newProgress } from '../executor/attempt-progress.ts';
 import type { ConfigDrift } from '../executor/drift-reporting.ts';
 import type { ExecutionOutcome } from '../executor/executor.ts';
 
@@ -97,4 +97,13 @@ export function unknownAttempt(attemptId: string): AgentError {
 
 function operationsOf({ operations }: AttemptRecord): [AgentOperation, OperationRecord][] {
   return Object.entries(operations) as [AgentOperation, OperationRecord][];
+}
+
+/** The record of an attempt that has not done anything yet. */
+export function newRecord(
+  attempt: Pick<AttemptRecord, 'attemptId' | 'binaryName' | 'payload' | 'createdAtMs'>,
+  before: BeforeState,
+): AttemptRecord {
+  const empty = { progress: newProgress(), outcome: null, operations: {}, logTail: [], confirmed: false };
+  return { format: 1, ...attempt, before, ...empty };
 }

@@ -1,5 +1,11 @@
 import { create } from '@bufbuild/protobuf';
-import { type CommandResult, CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  type Command,
+  type CommandResult,
+  CommandResultSchema,
+  Operation,
+  Outcome,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import type { AgentOperation, OperationOutcome, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { AgentError, errnoOf } from '../../errors/agent-error.ts';
@@ -108,4 +114,12 @@ function asUint32(ms: number): number {
 function unknownIfUnreadable(error: unknown): null {
   if (error instanceof AgentError || errnoOf(error) !== null) return null;
   throw error;
+}
+
+/** What a result repeats of its command. */
+export function addressOf({
+  commandId,
+  upgrade,
+}: Command): Pick<CommandResult, 'commandId' | 'attemptId' | 'operation'> {
+  return { commandId, attemptId: upgrade?.attemptId ?? '', operation: upgrade?.operation ?? Operation.UNSPECIFIED };
 }

@@ -1,9 +1,11 @@
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Logger } from 'pino';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { syncFolder } from '../../host/atomic-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
+import { inTurnOf } from '../../host/timers.ts';
 import { type AttemptRecord, openOperations, unacknowledged } from './attempt-record.ts';
 
 /** The number of records kept per component, in addition to those that are still needed. */
@@ -63,16 +65,8 @@ export class AttemptStore {
   async save(record: AttemptRecord): Promise<void> {
     const content = `${JSON.stringify(record, null, 2)}\n`;
     if (this.#unsaved.has(record.attemptId)) this.#unsaved.set(record.attemptId, content);
-    const earlier = this.#writes.get(record.attemptId) ?? Promise.resolve();
-    // an earlier write that failed was reported to its caller
-    const write = earlier.catch(() => undefined).then(() => writePrivateFile(this.#pathOf(record.attemptId), content));
-    this.#writes.set(record.attemptId, write);
-    try {
-      await write;
-      if (this.#unsaved.get(record.attemptId) === content) this.#unsaved.delete(record.attemptId);
-    } finally {
-      if (this.#writes.get(record.attemptId) === write) this.#writes.delete(record.attemptId);
-    }
+    await inTurnOf(this.#writes, record.attemptId, () => writePrivateFile(this.#pathOf(record.attemptId), content));
+    if (this.#unsaved.get(record.attemptId) === content) this.#unsaved.delete(record.attemptId);
   }
 
   /** Keeps a record in memory after a failed `save`, so that this process still sees it as it is. */
@@ -137,4 +131,14 @@ function parseRecord(text: string, attemptId: string): AttemptRecord {
     throw new SyntaxError(`it is not the record of attempt ${attemptId} in format 1`);
   }
   return record;
+}
+
+export function logQuarantine(log: Logger): (path: string, error: unknown) => void {
+  return (path, error) => log.error({ err: error, path }, 'could not read an attempt record; it was quarantined');
+}
+
+/** The attempt that is in progress on a node. A damaged record cannot be resumed, and `doctor` reports it. */
+export async function attemptInProgress(stateDir: string): Promise<AttemptRecord | undefined> {
+  const records = await AttemptStore.look(stateDir, () => undefined).list();
+  return records.find((record) => openOperations(record).length > 0);
 }

@@ -36,13 +36,8 @@ export function neededBackups(records: readonly AttemptRecord[]): readonly strin
 
 /** The result of pruning. */
 interface PrunedBackups {
-  readonly removed: readonly string[];
-  readonly stayed: readonly StayedBackup[];
-}
-
-interface StayedBackup {
-  readonly dir: string;
-  readonly error: unknown;
+  readonly removed: string[];
+  readonly stayed: { readonly dir: string; readonly error: unknown }[];
 }
 
 function holdsVersionOf(record: AttemptRecord, good: AttemptRecord): boolean {
@@ -64,11 +59,14 @@ export async function pruneBackups(
 ): Promise<PrunedBackups> {
   const all = await listBackups(root);
   const old = all.slice(keep).filter((dir) => !protectedDirs.has(dir));
-  const pruned = { removed: [] as string[], stayed: [] as StayedBackup[] };
+  const pruned: PrunedBackups = { removed: [], stayed: [] };
   if (old.length === 0) return pruned;
   const kept = all.filter((dir) => !old.includes(dir));
-  const isWhole = (dir: string) => runtime.isBackedUp(dir);
-  const survivor = (await firstOf(kept, isWhole)) === null ? await firstOf(old, isWhole) : null;
+  const firstWhole = async (dirs: readonly string[]): Promise<string | null> => {
+    for (const dir of dirs) if (await runtime.isBackedUp(dir)) return dir;
+    return null;
+  };
+  const survivor = await firstWhole([...kept, ...old]);
   for (const dir of old) {
     if (dir === survivor) continue;
     try {
@@ -79,11 +77,6 @@ export async function pruneBackups(
     }
   }
   return pruned;
-}
-
-async function firstOf(dirs: readonly string[], isWhole: (dir: string) => Promise<boolean>): Promise<string | null> {
-  for (const dir of dirs) if (await isWhole(dir)) return dir;
-  return null;
 }
 
 /** The directory's modification time; null if it is not a directory. */

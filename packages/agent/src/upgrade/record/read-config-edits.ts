@@ -4,17 +4,11 @@ import { CONFIG_FORMATS, isKeyWithin, parseKey } from '@hoodcloud/domain/config/
 import type { FileEdit, KeyEdit } from '../../config-edits/formats/config-syntax.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import type { DefinitionChange } from '../../runtime/contract/service-definition.ts';
+import type { ConfigFileToWrite } from '../executor/action.ts';
 import { invalidPayload } from './invalid-payload.ts';
 
 /** A config file that a command edits by key. It has no content of its own. */
-interface EditedConfig {
-  readonly path: string;
-  readonly edit: FileEdit;
-  readonly content: Uint8Array;
-  readonly checksum: string;
-  readonly lastWrittenChecksum: string | null;
-  readonly restoreAttemptId: null;
-}
+type EditedConfig = ConfigFileToWrite & { readonly edit: FileEdit; readonly restoreAttemptId: null };
 
 /**
  * The files that an upgrade edits by key. That includes clearing a fork's halt height, or the new binary would halt too.

@@ -7,7 +7,7 @@ import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { markPrepared, removePrepared } from '../attempt/prepared-backup.ts';
 import { hasStaleReserve, reserveOf, withReservation } from '../attempt/rollback-reserve.ts';
 import type { Component } from '../executor/component.ts';
-import { type ExecutionParams, execute } from '../executor/executor.ts';
+import { type ExecutionParams, execute, UNRECORDED } from '../executor/executor.ts';
 import type { AttemptCommand, PreparedSteps } from '../record/attempt-command.ts';
 import { checksumsOf } from '../record/attempt-result.ts';
 
@@ -102,20 +102,16 @@ export class PreparedSwaps {
     const contentsBefore = await contentsOf(params);
     await removePrepared(this.#environment, component, request.attemptId);
     await markPrepared(component, request.attemptId);
-    const ignore = async (): Promise<void> => undefined;
+
     const { progress } = record;
-    await execute({
-      params,
-      progress,
-      faultPoint,
-      now,
-      save: ignore,
-      onSaveFailed: ignore,
-      beforeUndo: ignore,
-      onProgress: ignore,
-      actions: withReservation(withCheckpoint(BEFORE_THE_STOP, component, record, request), store, component, record),
-      undo: [], // the download belongs to the staged upgrade
-    });
+    const actions = withReservation(
+      withCheckpoint(BEFORE_THE_STOP, component, record, request),
+      store,
+      component,
+      record,
+    );
+    // Nothing is undone, because the download belongs to the staged upgrade.
+    await execute({ ...UNRECORDED, actions, undo: [], params, progress, faultPoint, now });
     if (progress.failure !== null) {
       log.warn({ component: component.binaryName, reason: progress.failure.message }, 'could not prepare the swap');
       return null;

@@ -20,7 +20,7 @@ import { removePrepared } from '../attempt/prepared-backup.ts';
 import { artifactFor, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import type { Component } from '../executor/component.ts';
-import { type ExecutionProgress, execute } from '../executor/executor.ts';
+import { type ExecutionProgress, execute, UNRECORDED } from '../executor/executor.ts';
 import type { Activation } from '../fork/activation-trigger.ts';
 import { earlierSwap } from '../fork/earlier-swap.ts';
 import type { AttemptCommand } from '../record/attempt-command.ts';
@@ -114,16 +114,16 @@ export class Staging {
     // A probe that fails at a renewal must not disarm a fork.
     const atFork = request.isFork && renewed !== null;
     const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork };
+    const { faultPoint, now } = this.#environment;
+    const onProgress = (progress: ExecutionProgress): void => this.#onProgress(commandId, attemptId, progress);
     const outcome = await execute({
+      ...UNRECORDED,
       actions,
       params,
       progress: record.progress,
-      save: async () => undefined, // after a crash, staging starts over
-      onSaveFailed: () => undefined,
-      beforeUndo: async () => undefined,
-      onProgress: (progress) => this.#onProgress(commandId, attemptId, progress),
-      faultPoint: this.#environment.faultPoint,
-      now: this.#environment.now,
+      onProgress,
+      faultPoint,
+      now,
     });
     const { failure, installedChecksum } = record.progress;
     if (outcome !== 'completed' || installedChecksum === null) {

@@ -19,7 +19,7 @@ const DEB = '!<arch>\ndebian-binary';
  * @throws RuntimeError `archive_unsupported`
  */
 export async function archiveFormat(path: string, url: string): Promise<ArchiveFormat> {
-  const start = (await firstBytes(path, 8)).toString('hex');
+  const start = firstBytes(path, 8).toString('hex');
   const found = SIGNATURES.find(([, signature]) => signature.test(start));
   if (found) return found[0];
   throw new RuntimeError(
@@ -29,5 +29,5 @@ export async function archiveFormat(path: string, url: string): Promise<ArchiveF
 }
 
 export async function isDebianPackage(path: string): Promise<boolean> {
-  return (await firstBytes(path, DEB.length)).toString('latin1') === DEB;
+  return firstBytes(path, DEB.length).toString('latin1') === DEB;
 }

@@ -13,7 +13,7 @@ export async function readContents(download: ArchiveToRead): Promise<DownloadCon
   const { path, url } = download;
   if (await isDebianPackage(path)) return { kind: 'package' };
   if ((await archiveFormat(path, url).catch(() => null)) === null) {
-    return { kind: 'file', platform: programPlatform(await firstBytes(path, HEADER_BYTES)) };
+    return { kind: 'file', platform: programPlatform(firstBytes(path, HEADER_BYTES)) };
   }
   const files: PackedFile[] = [];
   await walkArchive(download, async ({ name, type, content }) => {

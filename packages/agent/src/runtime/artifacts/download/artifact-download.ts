@@ -130,8 +130,8 @@ async function receive(download: Download, file: FileHandle, begun: Arrived, may
     if (!mayJoin) arrived = nothingArrived();
     const before = arrived.bytes;
     try {
-      arrived = await transfer(download, file, arrived);
-      return arrived;
+      const answer = await openDownload({ ...download, from: arrived.bytes, total: arrived.total, etag: arrived.etag });
+      return await writeAnswer(download, file, arrived, answer);
     } catch (error) {
       if (error instanceof AgentError || !(error instanceof Error) || isDiskError(error)) throw error;
       if (download.signal.aborted) throw tooLate(download, error);
@@ -141,17 +141,6 @@ async function receive(download: Download, file: FileHandle, begun: Arrived, may
       if (!(await waitBeforeTry(fruitless, backoff, error, download.signal))) throw tooLate(download, error);
     }
   }
-}
-
-/** One request: from the beginning, or from where the last one ended. Fills `arrived` as bytes come in. */
-async function transfer(download: Download, file: FileHandle, arrived: Arrived): Promise<Arrived> {
-  const answer = await openDownload({
-    ...download,
-    from: arrived.bytes,
-    total: arrived.total,
-    etag: arrived.etag,
-  });
-  return writeAnswer(download, file, arrived, answer);
 }
 
 async function writeAnswer(

@@ -3,8 +3,8 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
 import type { Command } from '@hoodcloud/contracts/wire/agent-v1';
-import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
-import { parseJson } from '../../../host/record-file.ts';
+import { namesInFolder } from '../../../host/read-if-there.ts';
+import { readJsonIfIntact } from '../../../host/record-file.ts';
 
 interface Kept {
   readonly expiresAtMs: number;
@@ -43,7 +43,7 @@ export class CommandCredentials {
     const found: DownloadCredential[] = [];
     for (const name of await namesInFolder(this.#directory)) {
       const path = join(this.#directory, name);
-      const kept = parse(await readTextIfThere(path));
+      const kept = await readJsonIfIntact<Kept>(path); // it may be half-written
       if (kept !== null && kept.expiresAtMs > Date.now()) found.push(...kept.credentials);
       else if (kept !== null) await rm(path, { force: true });
     }
@@ -53,8 +53,4 @@ export class CommandCredentials {
   #pathOf(commandId: string): string {
     return join(this.#directory, `${encodeURIComponent(commandId)}.json`);
   }
-}
-
-function parse(text: string | null): Kept | null {
-  return parseJson<Kept>(text ?? 'null'); // it may be half-written
 }

@@ -35,12 +35,7 @@ export class DownloadRefused extends Error {
 }
 
 /** The received bytes are not a prefix of the server's current file, and must be discarded. */
-export class RangeRefused extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'RangeRefused';
-  }
-}
+export class RangeRefused extends Error {}
 
 const MEANINGS: Readonly<Record<number, string>> = {
   401: 'authentication is required',
@@ -150,12 +145,9 @@ function statusError(url: URL, response: IncomingMessage, credential: DownloadCr
 
 /** @throws RuntimeError `download_refused` */
 export function parseUrl(text: string, base?: URL): URL {
-  try {
-    return new URL(text, base);
-  } catch {
-    // Node's error is left out, because it repeats the URL with its password.
-    throw refused(`"${text}" is not a valid URL`);
-  }
+  if (URL.canParse(text, base?.href)) return new URL(text, base);
+  // Node's error is left out, because it repeats the URL with its password.
+  throw refused(`"${text}" is not a valid URL`);
 }
 
 /** @throws RuntimeError `download_refused` for plain http from a host that the agent's configuration doesn't name */

@@ -1,5 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { withFile } from '../../../host/atomic-file.ts';
 import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
 
 const ELF64_LITTLE_ENDIAN = '\x7fELF\x02\x01';
@@ -14,7 +15,7 @@ export async function libraryPathsOf(binary: string): Promise<string[]> {
     ['/etc/ld.so.conf', ...files].map((file) => readTextIfThere(file).catch(() => null)),
   );
   // The loader reports a damaged binary better than this could.
-  const own = await runPathsOf(binary).catch(() => []);
+  const own = await withFile(open(binary), runPathsOf).catch(() => []);
   return [
     ...own.map((path) => path.replace(/^\$(ORIGIN|\{ORIGIN\})/, () => dirname(binary))),
     ...configured.flatMap((text) => (text ?? '').split('\n').map((line) => line.replace(/#.*/, '').trim())),
@@ -22,32 +23,32 @@ export async function libraryPathsOf(binary: string): Promise<string[]> {
 }
 
 /** Read from the file, because `ldd` would run code that the binary names. */
-async function runPathsOf(binary: string): Promise<string[]> {
-  const file = await open(binary);
-  try {
-    const header = await bytesAt(file, 0, 64);
-    if (!header.toString('latin1').startsWith(ELF64_LITTLE_ENDIAN)) return [];
-    const table = await bytesAt(file, wordAt(header, 32), header.readUInt16LE(56) * SEGMENT_BYTES);
-    const segments = rowsOf(table, SEGMENT_BYTES).map((row) => {
-      return { type: row.readUInt32LE(0), offset: wordAt(row, 8), address: wordAt(row, 16), size: wordAt(row, 32) };
-    });
-    const dynamic = segments.find(({ type }) => type === PT_DYNAMIC);
-    if (dynamic === undefined) return [];
-    const entries = rowsOf(await bytesAt(file, dynamic.offset, dynamic.size), ENTRY_BYTES);
-    const tagged = (tag: number) => entries.filter((row) => wordAt(row, 0) === tag).map((row) => wordAt(row, 8))[0];
-    const [strings = -1, name = tagged(DT_RPATH)] = [tagged(DT_STRTAB), tagged(DT_RUNPATH)];
-    const holder = segments.find(
-      ({ type, address, size }) => type === PT_LOAD && strings >= address && strings < address + size,
-    );
-    if (holder === undefined || name === undefined) return [];
-    const text = await bytesAt(file, strings - holder.address + holder.offset + name, MAX_BYTES);
-    return text.toString('utf8', 0, text.indexOf(0)).split(':');
-  } finally {
-    await file.close();
-  }
+async function runPathsOf(file: FileHandle): Promise<string[]> {
+  const segments = await segmentsOf(file);
+  const dynamic = segments.find(({ type }) => type === PT_DYNAMIC);
+  if (dynamic === undefined) return [];
+  const entries = rowsOf(await bytesAt(file, dynamic.offset, dynamic.size), ENTRY_BYTES);
+  const tagged = (tag: number) => entries.filter((row) => wordAt(row, 0) === tag).map((row) => wordAt(row, 8))[0];
+  const [strings = -1, name = tagged(DT_RPATH)] = [tagged(DT_STRTAB), tagged(DT_RUNPATH)];
+  const holder = segments.find(
+    ({ type, address, size }) => type === PT_LOAD && strings >= address && strings < address + size,
+  );
+  if (holder === undefined || name === undefined) return [];
+  const text = await bytesAt(file, strings - holder.address + holder.offset + name, MAX_BYTES);
+  return text.toString('utf8', 0, text.indexOf(0)).split(':');
 }
 
-async function bytesAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
+/** The program headers of a 64-bit little-endian ELF file; none for any other file. */
+export async function segmentsOf(file: FileHandle): Promise<Record<'type' | 'offset' | 'address' | 'size', number>[]> {
+  const header = await bytesAt(file, 0, 64);
+  if (!header.toString('latin1').startsWith(ELF64_LITTLE_ENDIAN)) return [];
+  const table = await bytesAt(file, wordAt(header, 32), header.readUInt16LE(56) * SEGMENT_BYTES);
+  return rowsOf(table, SEGMENT_BYTES).map((row) => {
+    return { type: row.readUInt32LE(0), offset: wordAt(row, 8), address: wordAt(row, 16), size: wordAt(row, 32) };
+  });
+}
+
+export async function bytesAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(Math.min(length, MAX_BYTES)), position });
   return buffer.subarray(0, bytesRead);
 }

@@ -1,7 +1,8 @@
 import { constants, type Stats } from 'node:fs';
-import { open, opendir, realpath, stat } from 'node:fs/promises';
+import { opendir, realpath, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { isKeyOrState } from '../../../host/confined-path.ts';
+import { firstBytes } from '../../../host/file-type.ts';
 import { isWithin } from '../../../host/resolve-links.ts';
 
 /** Outside `config_roots`, a file in a directory counts as a config only by its name. */
@@ -62,9 +63,7 @@ async function entryAt(path: string, top: string, isWanted: boolean): Promise<Co
   if (stats.isDirectory())
     return path === top || !basename(path).startsWith('.upgrade-') ? { path, source, stats } : null;
   if (!stats.isFile() || !isWanted || [path, source].some((one) => SECRET_NAME.test(basename(one)))) return null;
-  const file = await open(source, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(SNIFFED_BYTES) }).finally(() => file.close());
-  const text = buffer.toString('latin1', 0, bytesRead);
+  const text = firstBytes(source, SNIFFED_BYTES, constants.O_NOFOLLOW).toString('latin1');
   return SECRET_CONTENT.some((pattern) => pattern.test(text)) ? null : { path, source, stats };
 }
 

@@ -1,7 +1,8 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { chmod, chown, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 import { namesInFolder, readBytesIfThere } from '../../../host/read-if-there.ts';
+import { mountPoints } from '../../../host/replaceable.ts';
 import { ancestorsOf, isWithin, resolveLinks } from '../../../host/resolve-links.ts';
 import { type ConfigEntry, findConfigs } from './node-configs.ts';
 
@@ -52,7 +53,7 @@ export async function buildTrialRoot(files: string, view: TrialView): Promise<Mo
   const configs = await findConfigs(present(view.configs.roots), present(view.configs.others));
   const large = configs.filter(({ stats }) => stats.isFile() && stats.size > COPIED_BYTES);
   // A mount inside another does not become read-only with it.
-  const inner = mountPoints().filter((path) => {
+  const inner = [...mountPoints()].filter((path) => {
     const isBelow = (one: string): boolean => one !== path && isWithin(one, path);
     return [...system, ...shown].some(isBelow) && !hidden.some((one) => isWithin(one, path)) && existsSync(path);
   });
@@ -78,13 +79,6 @@ function present(paths: readonly string[]): string[] {
   return [
     ...new Set(paths.filter((path) => path.startsWith('/') && existsSync(path)).map((path) => resolveLinks(path))),
   ];
-}
-
-function mountPoints(): string[] {
-  const unescaped = (path: string) =>
-    path.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
-  const lines = readFileSync('/proc/self/mounts', 'utf8').split('\n');
-  return [...new Set(lines.map((line) => unescaped(line.split(' ')[1] ?? '')))];
 }
 
 async function librariesIn(directories: readonly string[]): Promise<string[]> {

@@ -3,13 +3,8 @@ import { join } from 'node:path';
 import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { whyNotListed } from '@hoodcloud/domain/release/import/checksum-list';
 import { splitClearSigned } from '@hoodcloud/domain/release/openpgp/clear-signed';
-import {
-  invalidSignature,
-  requireValidSignature,
-  type Signature,
-  type SignatureDemand,
-  type SignatureSource,
-} from './require-signature.ts';
+import type { SignatureSource } from '../../contract/runtime-adapter.ts';
+import { invalidSignature, requireValidSignature, type Signature, type SignatureDemand } from './require-signature.ts';
 import { withScratchDirectory } from './scratch-directory.ts';
 
 interface ChecksumList {

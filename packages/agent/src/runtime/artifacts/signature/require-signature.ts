@@ -1,18 +1,10 @@
 import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
-import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import { RuntimeError, type SignatureSource } from '../../contract/runtime-adapter.ts';
 import { whyNotCosigned } from './cosign-bundle.ts';
 import { whyFileNotMinisigned } from './minisign.ts';
 import { openPgpKeys, whyNotOpenPgpSigned } from './openpgp.ts';
 import { readHostKey, readPublicKey, type SigningKey } from './public-key.ts';
-
-/** Where the signature of a download is published. */
-export interface SignatureSource {
-  readonly format: 'minisign' | 'cosign_bundle' | 'openpgp';
-  readonly url: string;
-  /** The checksum list that the signature covers. Absent: it covers the download, or is a clear-signed list. */
-  readonly checksumsUrl?: string | undefined;
-}
 
 export interface Signature {
   readonly format: SignatureSource['format'];

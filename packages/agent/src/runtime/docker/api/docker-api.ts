@@ -117,3 +117,16 @@ export class DockerApi {
     return new Client({ socketPath: this.socketPath, host: '', ...(version && { version }) });
   }
 }
+
+/** The container that the agent manages, as every part of the Docker adapter knows it. */
+export interface ManagedContainer {
+  readonly name: string;
+  readonly engine: DockerApi;
+
+  /** The component's directory in the agent's state. */
+  readonly folder: string;
+  /** Null for a component without a data directory. */
+  readonly backupRoot: string | null;
+  /** The `config.json` with registry credentials. */
+  readonly dockerConfig: string;
+}

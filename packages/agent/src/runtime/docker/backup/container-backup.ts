@@ -50,9 +50,9 @@ async function readContainerBackup(backupDir: string): Promise<ContainerBackup |
 }
 
 /** @throws HostError `backup_corrupt` when there is none or it is damaged */
-export async function requireContainerBackup(backupDir: string): Promise<ContainerBackup> {
+export async function keptIn(backupDir: string): Promise<KeptBackup> {
   const backup = await readContainerBackup(backupDir);
-  if (backup !== null) return backup;
+  if (backup !== null) return { dir: backupDir, backup };
   throw new HostError(
     'backup_corrupt',
     `there is no complete container backup in ${backupDir}, so nothing can be restored from it`,

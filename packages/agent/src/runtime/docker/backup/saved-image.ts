@@ -1,9 +1,10 @@
 import { createReadStream } from 'node:fs';
-import { link, mkdir, open, rm, writeFile } from 'node:fs/promises';
+import { link, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { attributesOf, renameDurably, syncFolder, tempBeside, withFile } from '../../../host/atomic-file.ts';
+import { attributesOf, ownIds, syncFolder } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
+import { writePartFile } from '../../../host/part-file.ts';
 import { namesInFolder } from '../../../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
@@ -130,7 +131,7 @@ async function exportImage(engine: DockerApi, id: string, path: string, signal: 
     (docker, options) => requestExport(docker.modem, id, options.abortSignal),
     null,
   );
-  await writeDurably(path, archive);
+  await writePartFile(path, { mode: BACKUP_FILE_MODE, ...ownIds() }, (file) => writeFile(file, archive));
 }
 
 interface Modem {
@@ -143,19 +144,4 @@ function requestExport(modem: Modem, id: string, abortSignal: AbortSignal): Prom
   return new Promise((resolve, reject) => {
     modem.dial(request as never, (error, stream) => (error ? reject(error) : resolve(stream as AsyncIterable<Buffer>)));
   });
-}
-
-async function writeDurably(path: string, content: AsyncIterable<Buffer>): Promise<void> {
-  const temp = tempBeside(path);
-  try {
-    await rm(temp, { force: true });
-    await withFile(open(temp, 'wx', BACKUP_FILE_MODE), async (file) => {
-      await writeFile(file, content);
-      await file.sync();
-    });
-    await renameDurably(temp, path);
-  } catch (error) {
-    await rm(temp, { force: true });
-    throw error;
-  }
 }

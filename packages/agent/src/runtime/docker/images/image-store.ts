@@ -1,10 +1,11 @@
+import { join } from 'node:path';
 import {
   type AcquireOptions,
   type ArtifactHandle,
   RuntimeError,
   type WantedArtifact,
 } from '../../contract/runtime-adapter.ts';
-import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
+import type { ContainerView, ImageView, ManagedContainer } from '../api/docker-api.ts';
 import { parsePinned, pinnedReference, registryOf, requirePinned, withoutTag } from '../api/image-reference.ts';
 import { readableBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
@@ -13,14 +14,9 @@ import { DEFAULT_PULL_BACKOFF, type PullBackoff, pullImage } from './image-pull.
 import { PullRecord } from './pull-record.ts';
 import { credentialsFor } from './registry-credentials.ts';
 
-export interface ImageStoreSettings {
-  readonly engine: DockerApi;
-  /** Names the images that the agent itself has pulled: only those are ever removed. */
-  readonly recordFile: string;
+export interface ImageStoreSettings extends ManagedContainer {
   readonly history: ImageHistory;
-  /** Docker's `config.json` with the credentials of registries. */
-  readonly dockerConfig: string;
-  readonly backoff?: PullBackoff;
+  readonly backoff?: PullBackoff | undefined;
 }
 
 /** Manages images, the artifacts of a container runtime. `RuntimeAdapter` defines the methods' contracts. */
@@ -30,7 +26,7 @@ export class ImageStore {
 
   constructor(settings: ImageStoreSettings) {
     this.#settings = settings;
-    this.#record = new PullRecord(settings.recordFile);
+    this.#record = new PullRecord(join(settings.folder, 'images.json'));
   }
 
   /** Pulls the image unless it is already on this host, under any name, or in a backup. */

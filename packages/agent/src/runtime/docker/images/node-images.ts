@@ -5,7 +5,7 @@ import {
   RuntimeError,
   type WantedArtifact,
 } from '../../contract/runtime-adapter.ts';
-import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import type { ContainerView, ManagedContainer } from '../api/docker-api.ts';
 import { parsePinned, requirePinned } from '../api/image-reference.ts';
 import { type KeptBackup, readableBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
@@ -14,13 +14,10 @@ import type { Wrapper } from '../sources/wrapper/wrapper.ts';
 import type { WrapperBuilds } from '../sources/wrapper/wrapper-builds.ts';
 import type { ImageStore } from './image-store.ts';
 
-export interface NodeImagesParts {
-  /** Name of the node's container. */
-  readonly name: string;
-  readonly engine: DockerApi;
+export interface NodeImagesParts extends ManagedContainer {
+  readonly settings: SourceSettings;
   readonly store: ImageStore;
   readonly builds: WrapperBuilds;
-  readonly settings: SourceSettings;
 }
 
 /**
@@ -131,6 +128,6 @@ export class NodeImages {
   }
 }
 
-function isRollback({ url, definition }: WantedArtifact): boolean {
+export function isRollback({ url, definition }: WantedArtifact): boolean {
   return url === '' || Boolean(definition?.undoesAttemptId);
 }

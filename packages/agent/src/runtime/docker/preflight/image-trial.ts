@@ -54,11 +54,13 @@ export async function trialSubject(
  */
 export class ImageTrial {
   readonly #engine: DockerApi;
+  readonly #name: string;
   readonly #service: string;
 
   constructor(engine: DockerApi, service: string) {
     this.#engine = engine;
     this.#service = service;
+    this.#name = `${service}.trial`;
   }
 
   /**
@@ -92,10 +94,6 @@ export class ImageTrial {
     const left = await this.#engine.container(this.#name);
     if (left?.Config.Labels?.[TRIAL_LABEL] !== this.#service) return;
     await removeContainer(this.#engine, left, { volumes: true, force: true });
-  }
-
-  get #name(): string {
-    return `${this.#service}.trial`;
   }
 
   async #run(

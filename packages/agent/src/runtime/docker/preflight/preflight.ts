@@ -2,24 +2,20 @@ import { type ArtifactHandle, RuntimeError, type WantedArtifact } from '../../co
 import { someOf } from '../../tree/tree-entry.ts';
 import { commandOf } from '../api/command-line.ts';
 import { ContainerFiles } from '../api/container-files.ts';
-import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
+import type { ContainerView, ImageView, ManagedContainer } from '../api/docker-api.ts';
 import { type ContainerBackup, keptBackups } from '../backup/container-backup.ts';
 import { refusalsOnHost } from '../clone/refusals-on-host.ts';
 import type { ImageHistory } from '../images/image-history.ts';
+import { isRollback } from '../images/node-images.ts';
 import type { ContainerSwap } from '../swap/container-swap.ts';
 import { commandWith } from './image-change.ts';
 import { requireSameSetUp } from './image-refusals.ts';
 import { ImageTrial, trialSubject } from './image-trial.ts';
 import { checkLayer, layerConflicts } from './layer-checks.ts';
 
-export interface PreflightParts {
-  /** Name of the node's container. */
-  readonly name: string;
-  readonly engine: DockerApi;
+export interface PreflightParts extends ManagedContainer {
   readonly swap: ContainerSwap;
   readonly history: ImageHistory;
-  /** Directory of the node's backups; null: unknown. */
-  readonly backupRoot: string | null;
 }
 
 /** The checks of a swap that can run before the node is stopped. */
@@ -70,7 +66,7 @@ export class Preflight {
 
   /** The notes on the files outside the container's mounts. They never block a rollback. */
   async checkFiles(container: ContainerView, artifact: WantedArtifact): Promise<string[]> {
-    return reverts(artifact) ? [] : checkLayer(this.#parts.engine, container);
+    return isRollback(artifact) ? [] : checkLayer(this.#parts.engine, container);
   }
 
   async #requireFilesKept(node: ContainerBackup, { artifact, location }: ArtifactHandle): Promise<void> {
@@ -97,8 +93,4 @@ export class Preflight {
     const kept = backupRoot === null ? [] : await keptBackups(backupRoot);
     return kept.some(({ backup }) => backup.container.Image === Id);
   }
-}
-
-function reverts({ url, definition }: WantedArtifact): boolean {
-  return url === '' || Boolean(definition?.undoesAttemptId);
 }

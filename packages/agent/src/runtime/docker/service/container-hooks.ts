@@ -3,8 +3,8 @@ import type { HookCall, HookRunner } from '../../contract/hook-contract.ts';
 import { requireAllowed, withPaths } from '../../contract/hook-runner.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
-import { nullOnStatus } from '../api/docker-error.ts';
 import { runContainer } from '../api/run-container.ts';
+import { removeContainer } from './container-removal.ts';
 import { HOOK_LABEL } from './instances.ts';
 import { stepContainer } from './step-container.ts';
 
@@ -46,13 +46,9 @@ export class ContainerHooks implements HookRunner {
   }
 
   async end(name: string): Promise<void> {
-    const stepName = this.#stepName(name);
-    const left = await this.#engine.container(stepName);
+    const left = await this.#engine.container(this.#stepName(name));
     if (left === null || left.Config.Labels?.[HOOK_LABEL] !== this.#settings.container) return;
-    const removal = this.#engine.call(`remove the container ${stepName}`, null, (docker) =>
-      docker.getContainer(left.Id).remove({ force: true, v: true }),
-    );
-    await removal.catch(nullOnStatus(404));
+    await removeContainer(this.#engine, left, { volumes: true, force: true });
   }
 
   /** @returns its id */

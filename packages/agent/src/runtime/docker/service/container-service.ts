@@ -7,7 +7,7 @@ import { errorLine, startFailed } from '../../service/error-line.ts';
 import { eventsOfRun } from '../api/container-events.ts';
 import { containerLog } from '../api/container-log.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
-import { DockerError, hasStatus } from '../api/docker-error.ts';
+import { DockerError, nullOnStatus } from '../api/docker-error.ts';
 import { parsePinned, withoutTag } from '../api/image-reference.ts';
 import type { ExitRecord } from './container-exit.ts';
 import type { ContainerHold } from './container-hold.ts';
@@ -30,31 +30,25 @@ interface StatusSample {
   readonly state: RuntimeStatus['state'];
 }
 
+interface ServiceParts {
+  readonly name: string;
+  readonly engine: DockerApi;
+  readonly instances: Instances;
+  readonly record: ServiceRecordFile;
+  readonly hold: ContainerHold;
+  readonly exits: ExitRecord;
+}
+
 /** Starts, stops, holds and watches the container with a given name. The adapter handles the images. */
 export class ContainerService {
   readonly name: string;
-  readonly #engine: DockerApi;
-  readonly #instances: Instances;
-  readonly #record: ServiceRecordFile;
-  readonly #hold: ContainerHold;
-  readonly #exits: ExitRecord;
+  readonly #parts: ServiceParts;
   /** Our pending stop request, until the container exits. */
-  #stopping: Promise<void> | null = null;
+  #stopping: Promise<unknown> | null = null;
 
-  constructor(parts: {
-    readonly name: string;
-    readonly engine: DockerApi;
-    readonly instances: Instances;
-    readonly record: ServiceRecordFile;
-    readonly hold: ContainerHold;
-    readonly exits: ExitRecord;
-  }) {
+  constructor(parts: ServiceParts) {
     this.name = parts.name;
-    this.#engine = parts.engine;
-    this.#instances = parts.instances;
-    this.#record = parts.record;
-    this.#hold = parts.hold;
-    this.#exits = parts.exits;
+    this.#parts = parts;
   }
 
   /** @param checksumOf returns the digest of a container's image */
@@ -64,13 +58,13 @@ export class ContainerService {
     const alive = view !== null && (state === 'running' || state === 'stopping');
     const held = isHeld(record, view);
     const exited = view !== null && state === 'stopped' && !held && !wasAsked(view, record);
-    const crashed = exited && (await this.#exits.crashed(view));
+    const crashed = exited && (await this.#parts.exits.crashed(view));
     const healthCheck = alive ? healthCheckOf(view) : undefined;
     return {
       state,
       wantedRunning: state === 'running' || state === 'waiting_restart' || crashed,
       crashed,
-      otherInstances: await this.#instances.duplicates(view),
+      otherInstances: await this.#parts.instances.duplicates(view),
       ...(healthCheck !== undefined && { healthCheck }),
       held,
       mainPid: alive ? view.State.Pid : null,
@@ -86,24 +80,24 @@ export class ContainerService {
   async #wasPulled({ Config, Image }: ContainerView): Promise<boolean> {
     const named = String(Config.Image ?? '');
     if (parsePinned(named) !== null) return true;
-    const digests = ((await this.#engine.image(Image))?.RepoDigests ?? []).map(parsePinned);
+    const digests = ((await this.#parts.engine.image(Image))?.RepoDigests ?? []).map(parsePinned);
     // The containerd image store also gives a local build a digest, which is its ID.
     return digests.some((one) => one?.repository === withoutTag(named) && one.digest !== Image);
   }
 
   /** Also holds a container that was removed, as by `compose down`, because a rollback recreates it. */
   async hold(): Promise<void> {
-    const [view, record] = await Promise.all([this.#engine.container(this.name), this.#record.read()]);
-    await this.#hold.take(view, await this.#with(record, await mainOf(view)));
+    const [view, record] = await Promise.all([this.#parts.engine.container(this.name), this.#parts.record.read()]);
+    await this.#parts.hold.take(view, await this.#with(record, await mainOf(view)));
   }
 
   async release(): Promise<void> {
-    await this.#hold.release((await this.#look()).view);
+    await this.#parts.hold.release((await this.#look()).view);
   }
 
   /** Stops a container that somebody started, or that Compose created, while the node is held. */
   async stopIfStarted(signal: AbortSignal): Promise<void> {
-    if ((await this.#record.read()).heldPolicy === null || (await this.#look()).state === 'stopped') return;
+    if ((await this.#parts.record.read()).heldPolicy === null || (await this.#look()).state === 'stopped') return;
     await this.hold();
     await this.stop(signal);
   }
@@ -128,7 +122,7 @@ export class ContainerService {
   async #hasProcess(pid: number): Promise<boolean> {
     const main = await readProcess(pid);
     if (main !== null) return !main.zombie;
-    const listed = this.#engine.call(`list the processes of ${this.name}`, null, (docker) =>
+    const listed = this.#parts.engine.call(`list the processes of ${this.name}`, null, (docker) =>
       docker.getContainer(this.name).top(),
     );
     // Docker answers with an error once the container's task is gone.
@@ -143,14 +137,14 @@ export class ContainerService {
     for (let look = await this.#look(); look.view !== null && look.state !== 'stopped'; ) {
       const { view, main, record } = look;
       // Recorded before the request, so that a restarted agent does not mistake a stopping container for a running one.
-      await this.#record.change({ askedToStop: runOf(view), processes: await this.#with(record, main) });
+      await this.#parts.record.change({ askedToStop: runOf(view), processes: await this.#with(record, main) });
       this.#ask(view);
       try {
         await endedOrAborted(this.#stopping ?? Promise.resolve(), signal);
         look = await this.#untilGone(signal);
       } catch (error) {
         if (!signal.aborted) throw error;
-        await this.#hold.suspend(view);
+        await this.#parts.hold.suspend(view);
         throw stopOverrun(view, error);
       }
     }
@@ -171,14 +165,14 @@ export class ContainerService {
     const { view, record } = await this.#look();
     if (view === null) return [];
     const tty = view.Config.Tty === true;
-    return containerLog(this.#engine, { id: view.Id, tty }, maxLines, record.startedAtMs);
+    return containerLog(this.#parts.engine, { id: view.Id, tty }, maxLines, record.startedAtMs);
   }
 
   async #launch(found: StatusSample, signal: AbortSignal): Promise<void> {
     await this.#requireFence(found);
     const view = found.view ?? (await this.#require());
-    await setRestartPolicy(this.#engine, view, await this.#hold.operatorsPolicy(view));
-    await this.#record.change({
+    await setRestartPolicy(this.#parts.engine, view, await this.#parts.hold.operatorsPolicy(view));
+    await this.#parts.record.change({
       heldPolicy: null,
       owedPolicy: null,
       processes: [],
@@ -186,7 +180,7 @@ export class ContainerService {
       startedAtMs: Date.now(),
     });
     try {
-      await this.#engine.call(`start ${this.name}`, signal, (docker, options) =>
+      await this.#parts.engine.call(`start ${this.name}`, signal, (docker, options) =>
         docker.getContainer(view.Id).start({ ...options }),
       );
     } catch (error) {
@@ -194,7 +188,7 @@ export class ContainerService {
       if (error instanceof DockerError && error.status !== null) throw startFailed(this.name, error.message);
       throw error;
     }
-    await clearStaleNeighbours(this.#engine, await this.#require());
+    await clearStaleNeighbours(this.#parts.engine, await this.#require());
   }
 
   /** Refuses to start while another instance runs or may restart: two instances of a validator would double-sign. */
@@ -204,27 +198,25 @@ export class ContainerService {
       const pids = left.map(({ pid }) => pid).join(', ');
       throw fenceViolated(this.name, `an earlier instance is still running (pid ${pids || view?.State.Pid})`);
     }
-    const [duplicate] = await this.#instances.duplicates(view);
+    const [duplicate] = await this.#parts.instances.duplicates(view);
     if (duplicate !== undefined) throw fenceViolated(this.name, `the container ${duplicate} is still running`);
   }
 
   /** Requests a stop with no timeout, so that Docker never kills. The request outlives the agent's stop timeout. */
   #ask({ Id }: ContainerView): void {
-    const asked = this.#engine
+    const asked = this.#parts.engine
       .call(`stop ${this.name}`, null, (docker) => docker.getContainer(Id).stop({ t: -1 }), null)
-      .catch((error) => {
-        if (!hasStatus(error, 304) && !hasStatus(error, 404)) throw error; // it had exited, or was removed
-      })
+      .catch(nullOnStatus(304, 404)) // it had exited, or was removed
+
       .finally(() => {
         this.#stopping = null;
       });
-    asked.catch(() => undefined); // after a stop timeout nothing awaits it
-    this.#stopping = asked;
+    asked.catch(() => undefined); // after a stop timeout nothing awaits it this.#stopping = asked;
   }
 
   /** Whether Docker has sent the container its stop signal since it last started. */
   async #wasReported(view: ContainerView): Promise<boolean> {
-    return (await eventsOfRun(this.#engine, view)).some(({ action }) => action === 'kill');
+    return (await eventsOfRun(this.#parts.engine, view)).some(({ action }) => action === 'kill');
   }
 
   /** @returns the poll that saw it gone */
@@ -249,7 +241,7 @@ export class ContainerService {
   }
 
   async #look(): Promise<StatusSample> {
-    const [view, record] = await Promise.all([this.#engine.container(this.name), this.#record.read()]);
+    const [view, record] = await Promise.all([this.#parts.engine.container(this.name), this.#parts.record.read()]);
     if (view === null) {
       if (record.heldPolicy === null) throw this.#notThere();
       return { view, record, main: null, state: 'stopped' };
@@ -260,7 +252,7 @@ export class ContainerService {
   #notThere(): RuntimeError {
     return new RuntimeError(
       'container_not_found',
-      `there is no container ${this.name} at ${this.#engine.socketPath}: create it, or correct runtime.container of the agent's configuration`,
+      `there is no container ${this.name} at ${this.#parts.engine.socketPath}: create it, or correct runtime.container of the agent's configuration`,
     );
   }
 }

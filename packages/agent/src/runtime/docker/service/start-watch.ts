@@ -1,16 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StartOptions } from '../../contract/runtime-adapter.ts';
-import { startFailed } from '../../service/error-line.ts';
+import { restartedBy, type StartVerdict, startFailed } from '../../service/error-line.ts';
 import type { ContainerView } from '../api/docker-api.ts';
 import { describeEnd } from './container-state.ts';
 
 const POLL_MS = 200;
-
-/** The verdict from the polls so far. */
-export type StartVerdict =
-  | { readonly kind: 'stable' }
-  | { readonly kind: 'wait' }
-  | { readonly kind: 'failed'; readonly cause: string };
 
 type StatusSample = Pick<ContainerView, 'State' | 'RestartCount'>;
 
@@ -37,7 +31,7 @@ export class StartEvaluator {
     if (restarts > this.#toleratedRestarts) {
       // Once it runs again, Docker shows exit code 0, whatever the last run exited with.
       const ended = State.Running && !State.Restarting ? 'it exited' : describeEnd(State);
-      return { kind: 'failed', cause: `${ended}, and ${this.#restarted(restarts)}` };
+      return { kind: 'failed', cause: `${ended}, and ${restartedBy('Docker', restarts, this.#toleratedRestarts)}` };
     }
     if (State.Restarting) return { kind: 'wait' };
     if (!State.Running) return { kind: 'failed', cause: describeEnd(State) };
@@ -46,11 +40,6 @@ export class StartEvaluator {
       this.#sinceMs = nowMs;
     }
     return nowMs - this.#sinceMs >= this.#stableMs ? { kind: 'stable' } : { kind: 'wait' };
-  }
-
-  #restarted(restarts: number): string {
-    if (this.#toleratedRestarts === 0) return 'Docker restarted it';
-    return `Docker restarted it ${restarts} times (the limit is ${this.#toleratedRestarts})`;
   }
 }
 

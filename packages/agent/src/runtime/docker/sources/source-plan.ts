@@ -2,7 +2,7 @@ import { AgentError } from '../../../errors/agent-error.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DefinedArtifact } from '../../contract/service-definition.ts';
 import { wordsOf } from '../api/command-line.ts';
-import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import type { ContainerView, DockerApi, ManagedContainer } from '../api/docker-api.ts';
 import { parsePinned, withoutTag } from '../api/image-reference.ts';
 import { containerArgs } from '../clone/container-args.ts';
 import { setComposeCommand } from './compose/compose-command.ts';
@@ -12,11 +12,7 @@ import { type ContainerSources, type SourceSettings, sourcesOf } from './contain
 import type { SourcePlan } from './source-files.ts';
 import { setBase, type Wrapper } from './wrapper/wrapper.ts';
 
-interface Parts {
-  readonly name: string;
-  readonly engine: DockerApi;
-  readonly settings: SourceSettings;
-}
+type Parts = Pick<ManagedContainer, 'name' | 'engine'> & { readonly settings: SourceSettings };
 
 /**
  * What must change in the operator's files so that they create the container that an attempt leaves. Writes nothing.

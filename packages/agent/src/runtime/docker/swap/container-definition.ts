@@ -5,8 +5,8 @@ import { type ConfigPreview, previewOf } from '../../../config-edits/config-prev
 import type { FileChange } from '../../../config-edits/file-change.ts';
 import type { DefinedArtifact, ServiceDefinition } from '../../contract/service-definition.ts';
 import { wordsOf } from '../api/command-line.ts';
-import type { ContainerView, DockerApi } from '../api/docker-api.ts';
-import { type KeptBackup, requireContainerBackup } from '../backup/container-backup.ts';
+import type { ContainerView, ManagedContainer } from '../api/docker-api.ts';
+import { keptIn } from '../backup/container-backup.ts';
 import { containerArgs } from '../clone/container-args.ts';
 import type { SourceSettings } from '../sources/container-sources.ts';
 import {
@@ -27,14 +27,9 @@ interface DefinitionJournal extends Journal {
 
 const JOURNAL = new JournalFile<DefinitionJournal>('definition-changes.json');
 
-export interface DefinitionParts {
-  /** Name of the node's container. */
-  readonly name: string;
-  readonly engine: DockerApi;
-  readonly installer: ContainerInstaller;
+export interface DefinitionParts extends ManagedContainer {
   readonly settings: SourceSettings;
-  /** Directory of the node's backups; null: unknown. */
-  readonly backupRoot: string | null;
+  readonly installer: ContainerInstaller;
 }
 
 interface Plan extends SourcePlan {
@@ -155,10 +150,6 @@ export class ContainerDefinition implements ServiceDefinition {
     const name = String(container.Config.Image ?? '');
     return (await this.#parts.engine.image(name))?.Id === container.Image ? name : container.Image;
   }
-}
-
-async function keptIn(dir: string): Promise<KeptBackup> {
-  return { dir, backup: await requireContainerBackup(dir) };
 }
 
 /** One flag and its value on each line, so that a secret value is recognized by its flag. */

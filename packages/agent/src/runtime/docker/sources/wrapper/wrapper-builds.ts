@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { readJson, writeJson } from '../../../../host/record-file.ts';
 import { lastWords, runCommand } from '../../../../host/run-command.ts';
 import { RuntimeError } from '../../../contract/runtime-adapter.ts';
-import type { DockerApi, ImageView } from '../../api/docker-api.ts';
+import type { ImageView, ManagedContainer } from '../../api/docker-api.ts';
 import { type PinnedImage, pinnedReference } from '../../api/image-reference.ts';
 import { dockerfileOn, type Wrapper } from './wrapper.ts';
 
@@ -24,21 +24,11 @@ interface Build {
   readonly pending: boolean;
 }
 
-export interface WrapperBuildsSettings {
-  /** Name of the node's container. */
-  readonly name: string;
-  readonly engine: DockerApi;
-  /** The component's directory in the agent's state. */
-  readonly folder: string;
-  /** Docker's `config.json`. */
-  readonly dockerConfig: string;
-}
-
 /** Builds the operator's image on a new release, and remembers which release each build contains. */
 export class WrapperBuilds {
-  readonly #settings: WrapperBuildsSettings;
+  readonly #settings: ManagedContainer;
 
-  constructor(settings: WrapperBuildsSettings) {
+  constructor(settings: ManagedContainer) {
     this.#settings = settings;
   }
 
