@@ -6,11 +6,10 @@ import { gatewayFiles } from '../connection/gateway-files.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { lockProcess } from '../host/process-lock.ts';
-import { abandonOwnAttempts } from '../self-upgrade/abandon-own-attempts.ts';
-import { Handovers } from '../self-upgrade/handover.ts';
+import { abandonOwnAttempts, Handovers } from '../self-upgrade/handover.ts';
 import { agentComponent, upgradingNode } from '../self-upgrade/own-component.ts';
 import { DiskRecovery } from '../upgrade/disk-recovery.ts';
-import type { Component } from '../upgrade/executor/component.ts';
+import type { Component } from '../upgrade/executor/action.ts';
 import { AttemptStore, logQuarantine } from '../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 

@@ -5,9 +5,8 @@ import { type Logger, pino } from 'pino';
 import { AGENT_VERSION } from '../connection/agent-version.ts';
 import { AgentError, describeError, errnoOf } from '../errors/agent-error.ts';
 import { SUPERVISE } from '../runtime/process/supervisor-command.ts';
-import { addDiscoverCommand } from './discover-command.ts';
 import { addEnrollCommand } from './enroll-command.ts';
-import { addHostCommands } from './host-commands.ts';
+import { addDiscoverCommand, addHostCommands } from './host-commands.ts';
 import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';
 import { addLocalCommands } from './local-commands.ts';
 

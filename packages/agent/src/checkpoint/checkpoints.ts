@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { removeFolderIfEmpty } from '../host/atomic-file.ts';
-import { isDiskFull } from '../host/disk-trouble.ts';
+import { isDiskFull } from '../host/host-error.ts';
 import { inTurnOf } from '../host/timers.ts';
 import {
   bytesOf,

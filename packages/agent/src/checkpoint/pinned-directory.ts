@@ -13,7 +13,7 @@ import {
 import { basename, dirname } from 'node:path';
 import { AgentError } from '../errors/agent-error.ts';
 import type { FileAttributes } from '../host/atomic-file.ts';
-import { callProgram } from '../host/program-call.ts';
+import { callProgram } from '../host/run-command.ts';
 
 /**
  * Runs `work` with a path that keeps leading to this very directory, also for child processes. The agent is root and

@@ -3,8 +3,8 @@ import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { nullOn, orNullOn } from '../errors/agent-error.ts';
 import { syncFolder, withFile } from '../host/atomic-file.ts';
-import { callProgram } from '../host/program-call.ts';
 import { mountPoints } from '../host/replaceable.ts';
+import { callProgram } from '../host/run-command.ts';
 import { inDirectories, lstatIfThere, mirrorDirectory, removeTree, runTool } from './pinned-directory.ts';
 import { type DataDirectory, type DataFile, forEachFile, type Listing, type Volume } from './survey.ts';
 

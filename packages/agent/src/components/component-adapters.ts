@@ -1,3 +1,5 @@
+import { basename, join } from 'node:path';
+import { Checkpoints } from '../checkpoint/checkpoints.ts';
 import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../config/agent-config.ts';
 import { hostStateDir } from '../config/host-nodes.ts';
 import { FileHashes } from '../host/file-hash.ts';
@@ -8,11 +10,10 @@ import { DockerApi } from '../runtime/docker/api/docker-api.ts';
 import { DockerAdapter } from '../runtime/docker/docker-adapter.ts';
 import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
 import { Systemctl } from '../runtime/systemd/systemctl.ts';
-import { SystemdAdapter } from '../runtime/systemd/systemd-adapter.ts';
+import { type ReleaseUnit, SystemdAdapter } from '../runtime/systemd/systemd-adapter.ts';
 import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
-import type { Component } from '../upgrade/executor/component.ts';
-import { unitsOfRelease } from './release-units.ts';
+import type { Component } from '../upgrade/executor/action.ts';
 
 /** Shared by all adapters of one agent, so that a file is hashed once and daemon-reloads run one at a time. */
 export interface SharedByAdapters {
@@ -88,4 +89,46 @@ function runsInContainer(component: ComponentConfig): component is ContainerComp
 export function componentFor(config: AgentConfig, component: ComponentConfig, shared: SharedByAdapters): Component {
   const { binary_name: binaryName, data_dir: dataDir, backup_dir: backupHome } = component;
   return { binaryName, dataDir, backupHome, runtime: adapterFor(config, component, shared) };
+}
+
+/**
+ * The units that run a component's release, in start order: its own and its `additional_units`, and those of the
+ * node's other components with the same `install_path`. Replacing the file upgrades them all, whichever was named.
+ */
+function unitsOfRelease({ components }: AgentConfig, component: ComponentConfig, system: Systemctl): ReleaseUnit[] {
+  const sharing = components.filter(({ install_path }) => install_path === component.install_path);
+  const units = (sharing.includes(component) ? sharing : [component]).flatMap(({ runtime, data_dir }) => {
+    if (runtime.type !== 'systemd') return [];
+    const systemctl = system.forUser(runtime.user);
+    const listed = [{ unit: runtime.unit, data_dir }, ...(runtime.additional_units ?? [])];
+    return listed.map((entry) => ({ unit: entry.unit, systemctl, dataDir: entry.data_dir ?? data_dir }));
+  });
+  return units.filter(
+    (one) => units.find(({ unit, systemctl }) => unit === one.unit && systemctl === one.systemctl) === one,
+  );
+}
+
+/** The checkpoints of a component. Everything else that agent.yaml locates is kept out of them. */
+export function checkpointsFor(config: AgentConfig, component: ComponentConfig): Checkpoints {
+  const { checkpoint } = component;
+  const programs = config.components.flatMap((one) => [
+    one.install_path,
+    one.releases_dir,
+    one.backup_dir,
+    ...(one.release_files ?? []),
+    ...one.hook_programs,
+  ]);
+  return new Checkpoints({
+    stateDir: join(config.state_dir, 'checkpoints', component.binary_name),
+    dataDir: component.data_dir,
+    paths: checkpoint?.paths,
+    exclude: checkpoint?.exclude,
+    programPaths: [config.state_dir, hostStateDir(config), ...programs.flatMap((path) => path ?? [])],
+    configRoots: component.config_roots,
+    otherDataDirs: config.components.filter((other) => other !== component).map(({ data_dir }) => data_dir),
+    keepNames: (component.keep_files ?? []).map((path) => basename(path)),
+    keepHours: checkpoint?.keep_hours,
+    minFreeGb: checkpoint?.min_free_gb,
+    neverSigns: checkpoint?.never_signs,
+  });
 }

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import { AgentError } from '../errors/agent-error.ts';
 import { readHostKey } from '../runtime/artifacts/signature/public-key.ts';
-import type { ProcessRuntimeConfig } from '../runtime/process/process-config.ts';
+import type { ProcessRuntimeConfig } from '../runtime/process/service-files.ts';
 import { absolutePath, described, integer, matching, orDefault, type Problem, rule, text } from './fields.ts';
 import { probeFields } from './probe-fields.ts';
 import {

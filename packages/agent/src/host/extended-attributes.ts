@@ -3,7 +3,7 @@ import { basename, dirname } from 'node:path';
 import { errnoOf } from '../errors/agent-error.ts';
 import { checksumOf } from './file-hash.ts';
 import { HostError } from './host-error.ts';
-import { callProgram, plainEnvironment } from './program-call.ts';
+import { callProgram, plainEnvironment } from './run-command.ts';
 
 const TIMEOUT_MS = 20_000;
 const BLOCK = 512;

@@ -2,13 +2,11 @@ import { hostname } from 'node:os';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { nodeName, nodesOf, selectNode, selectNodes } from '../config/host-nodes.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
-import { checkHostChanges } from './doctor/check-host-changes.ts';
-import { examineHost } from './doctor/doctor.ts';
+import { checkHostChanges, examineHost } from './doctor/doctor.ts';
 import type { Finding } from './doctor/finding.ts';
 import { componentNamed } from './rollback/rollback-command.ts';
 import { failedVersionLog, historyReport, type PastAttempt } from './status/history-report.ts';
-import { statusReport } from './status/status-report.ts';
-import { statusText } from './status/status-text.ts';
+import { statusReport, statusText } from './status/status-report.ts';
 
 /*
  * The read-only commands over the nodes of a host. `node` is the value of `--node`. With one node, their output is that

@@ -2,8 +2,7 @@ import { numberOf, type ProbeResponse } from '@hoodcloud/domain/health/probe-val
 import type { BeaconValidator } from '@hoodcloud/domain/signing/attestations';
 import type { EndpointConfig } from '../config/probe-fields.ts';
 import { causeOf, ProbeFailure } from './http-exchange.ts';
-import { bodyOf, lacksRoute, listIn, numberAt, valueAt } from './json-fields.ts';
-import { requestJson } from './json-request.ts';
+import { bodyOf, lacksRoute, listIn, numberAt, requestJson, valueAt } from './json-request.ts';
 
 /** The Beacon API allows 64 ids in a query, but Lodestar v1.44.0 refuses more than 20. */
 const IDS_PER_QUERY = 20;

@@ -1,7 +1,7 @@
 import type { ProbeResponse } from '@hoodcloud/domain/health/probe-value';
 import type { DutyWindow } from '@hoodcloud/domain/node/node-duty';
 import { type BeaconApi, BeaconFailure, type ChainClock } from './beacon-api.ts';
-import { listIn, numberAt } from './json-fields.ts';
+import { listIn, numberAt } from './json-request.ts';
 
 export interface BeaconQuery {
   readonly marginMs: number;

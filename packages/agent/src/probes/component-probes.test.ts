@@ -8,7 +8,7 @@ import { type JsonAnswer, type JsonRequest, JsonServer } from '@hoodcloud/testki
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { EndpointConfig } from '../config/probe-fields.ts';
 import { ComponentProbes } from './component-probes.ts';
-import { ReferenceHead } from './reference-head.ts';
+import { ReferenceHead } from './json-probe.ts';
 
 let server: JsonServer;
 let answer: (request: JsonRequest) => JsonAnswer;

@@ -2,11 +2,9 @@ import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { DEFAULT_PROBE_TIMEOUT_MS, NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf, matchingSeries, parseSeriesSelector } from '@hoodcloud/domain/health/series-selector';
 import type { EndpointConfig, ProbeFields } from '../config/probe-fields.ts';
-import { type ProbeReading, probeName, runProbe } from './json-probe.ts';
+import { type ProbeReading, probeName, ReferenceHead, type ReferenceReading, runProbe } from './json-probe.ts';
 import { type ForkReport, forkSourceOf, KnownForks, type Observed } from './known-forks.ts';
-import { scrapeMetrics } from './metrics-scrape.ts';
-import type { MetricSample } from './prometheus-text.ts';
-import { ReferenceHead, type ReferenceReading } from './reference-head.ts';
+import { type MetricSample, scrapeMetrics } from './metrics-scrape.ts';
 
 /** What the control plane wants to have read. */
 export interface WantedValues {

@@ -1,8 +1,7 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { type ConsensusRound, consensusRoundOf } from '@hoodcloud/domain/fork/consensus-round';
 import type { ComponentProbes } from './component-probes.ts';
-import { valueAt } from './json-fields.ts';
-import { query } from './json-request.ts';
+import { query, valueAt } from './json-request.ts';
 
 /** The heartbeat waits for the answer, and CometBFT gives none while it executes a block. */
 const TIMEOUT_MS = 2_000;

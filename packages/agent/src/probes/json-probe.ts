@@ -1,10 +1,11 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { type ProbeResponse, probeValueOf } from '@hoodcloud/domain/health/probe-value';
+import { heightOf } from '@hoodcloud/domain/health/series-selector';
+import type { EndpointConfig } from '../config/probe-fields.ts';
 import { isAllowedRead } from './allowed-reads.ts';
 import { namingFailure, ProbeFailure } from './http-exchange.ts';
 import { type Endpoint, messageIn, requestJson, statusFailure } from './json-request.ts';
-import type { Scrape } from './metrics-scrape.ts';
-import type { MetricSample } from './prometheus-text.ts';
+import type { MetricSample, Scrape } from './metrics-scrape.ts';
 
 /** The values of a probe as metrics, or why the request failed. */
 export interface ProbeReading extends Scrape {
@@ -68,4 +69,40 @@ function valuesOf(probe: Probe, response: ProbeResponse): ProbeReading {
     else problems.push([rule.name, `${probeName(probe)} gave no ${rule.name}: ${result.problem}`]);
   }
   return { samples, valueErrors: Object.fromEntries(problems), error: '' };
+}
+
+/** Public endpoints limit their request rate, and heartbeats come several times a second after a change. */
+const REFRESH_MS = 10_000;
+
+export interface ReferenceReading {
+  /** The last height that the endpoint reported, even if it has failed since; null if it never did. */
+  readonly height: number | null;
+  /** Why the last request failed; empty if it succeeded. */
+  readonly error: string;
+}
+
+/** Follows the chain's head on another server, in the background, so that a slow one delays no heartbeat. */
+export class ReferenceHead {
+  readonly #now: () => number;
+  #last: ReferenceReading = { height: null, error: '' };
+  #dueAt = Number.NEGATIVE_INFINITY;
+
+  constructor(now: () => number = () => performance.now()) {
+    this.#now = now;
+  }
+
+  /** Returns the last reading, and starts a request if one is due. */
+  poll(probe: Probe, endpoint: EndpointConfig, timeoutMs: number): ReferenceReading {
+    if (this.#now() >= this.#dueAt) void this.#refresh(probe, endpoint, timeoutMs);
+    return this.#last;
+  }
+
+  async #refresh(probe: Probe, endpoint: EndpointConfig, timeoutMs: number): Promise<void> {
+    this.#dueAt = Number.POSITIVE_INFINITY;
+    const { samples, error, valueErrors } = await runProbe(probe, { ...endpoint, remote: true }, timeoutMs);
+    const height = heightOf(samples);
+    const cause = error || (Object.values(valueErrors)[0] ?? `${probeName(probe)} gave no height`);
+    this.#last = height === null ? { height: this.#last.height, error: cause } : { height, error: '' };
+    this.#dueAt = this.#now() + REFRESH_MS;
+  }
 }

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
-import type { ProbeResponse } from '@hoodcloud/domain/health/probe-value';
+import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
+import { numberOf, type ProbeResponse } from '@hoodcloud/domain/health/probe-value';
 import type { EndpointConfig } from '../config/probe-fields.ts';
 import { authorizationOf } from './authorization.ts';
 import { type Exchange, ProbeFailure, send } from './http-exchange.ts';
@@ -84,4 +85,37 @@ export async function query(endpoint: EndpointConfig, request: string, timeoutMs
     : requestJson(endpoint, '', signal, { jsonrpc: '2.0', id: 1, method: request, params: [] });
   // A node that is starting or busy does not answer, and then gives no evidence either way.
   return (await answer.catch(() => null))?.body ?? null;
+}
+
+export function lacksRoute({ status }: ProbeResponse): boolean {
+  return status === 404 || status === 405 || status === 501;
+}
+
+export function bodyOf(response: ProbeResponse): unknown {
+  if (response.status !== 200) throw statusFailure(response);
+  return response.body;
+}
+
+export function listIn(response: ProbeResponse, path = 'data'): readonly unknown[] {
+  const list = valueAt(bodyOf(response), path);
+  if (Array.isArray(list)) return list;
+  throw new ProbeFailure(`answered without a list in ${path}`);
+}
+
+export function valueAt(document: unknown, path: string): unknown {
+  const steps = parseJsonPath(path) ?? [];
+  const { depth, value } = selectJson(document, steps);
+  return depth === steps.length ? value : undefined;
+}
+
+export function numberAt(document: unknown, path: string): number {
+  const number = numberOf(valueAt(document, path));
+  if (number === null) throw new ProbeFailure(`answered without a number in ${path}`);
+  return number;
+}
+
+export function textAt(document: unknown, path: string): string {
+  const text = valueAt(document, path);
+  if ((typeof text === 'string' && text !== '') || typeof text === 'number') return String(text);
+  throw new ProbeFailure(`answered without text in ${path}`);
 }

@@ -4,8 +4,7 @@ import type { AddressInfo } from 'node:net';
 import fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import { ComponentProbes } from './component-probes.ts';
-import { scrapeMetrics } from './metrics-scrape.ts';
-import { parseSample } from './prometheus-text.ts';
+import { parseSample, scrapeMetrics } from './metrics-scrape.ts';
 
 const parseSamples = (page, names) => page.split('\n').flatMap((line) => parseSample(line, new Set(names)) ?? []);
 

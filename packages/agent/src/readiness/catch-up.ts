@@ -3,7 +3,7 @@ import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import { judgePace } from '@hoodcloud/domain/node/rotation';
 import { selectSamples } from '../probes/component-probes.ts';
-import type { Component } from '../upgrade/executor/component.ts';
+import type { Component } from '../upgrade/executor/action.ts';
 
 /** The chain's height is a heartbeat old, so a verdict counts only once the next heartbeat repeats it. */
 const STEADY_MS = 4_000;

@@ -14,7 +14,7 @@ import { isProcessLocked } from '../host/process-lock.ts';
 import { bootId } from '../host/process-table.ts';
 import { pause } from '../host/timers.ts';
 import { CATCH_UP_MS, type Rotation, type Waiting } from '../upgrade/attempt/draining.ts';
-import type { Component } from '../upgrade/executor/component.ts';
+import type { Component } from '../upgrade/executor/action.ts';
 import { CatchUp } from './catch-up.ts';
 import { readReadiness, type SavedReadiness, writeReadiness } from './readiness-file.ts';
 import { listenForChecks } from './readiness-server.ts';

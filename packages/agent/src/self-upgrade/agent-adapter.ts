@@ -3,8 +3,7 @@ import { RuntimeError, type StartOptions } from '../runtime/contract/runtime-ada
 import { SystemdAdapter, type SystemdComponent } from '../runtime/systemd/systemd-adapter.ts';
 import type { SystemdParts } from '../runtime/systemd/systemd-service.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
-import { Handovers } from './handover.ts';
-import { hadSession } from './session-mark.ts';
+import { Handovers, hadSession } from './handover.ts';
 
 const POLL_MS = 200;
 

@@ -9,8 +9,11 @@ import {
   CommandSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { replaceFile, syncFolder } from '../host/atomic-file.ts';
+import { bootId, readProcess } from '../host/process-table.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
-import { readJson, writeJson } from '../host/record-file.ts';
+import { readJson, readJsonIfIntact, writeJson } from '../host/record-file.ts';
+import { openOperations } from '../upgrade/record/attempt-record.ts';
+import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import { selfUpgradeFolder } from './own-component.ts';
 
 /** A command to upgrade the agent itself, as it is passed to the upgrade process. */
@@ -98,4 +101,40 @@ export class Handovers {
       return null;
     }
   }
+}
+
+/**
+ * Drops open attempts on the agent itself when it is uninstalled, so that a later installation does not resume them.
+ * @param binaryName the agent's own `binary_name`
+ */
+export async function abandonOwnAttempts(store: AttemptStore, binaryName: string): Promise<void> {
+  for (const record of await store.list()) {
+    const open = record.binaryName === binaryName ? openOperations(record) : [];
+    for (const [operation] of open) delete record.operations[operation];
+    if (open.length > 0) await store.save(record);
+  }
+}
+
+/** The agent process that most recently had a session. It shows that an upgraded agent has reconnected. */
+interface SessionMark {
+  readonly pid: number;
+  readonly startedAt: number;
+  readonly bootId: string;
+}
+
+function pathIn(stateDir: string): string {
+  return join(stateDir, 'session.json');
+}
+
+/** Written by the agent at each welcome. */
+export async function markSession(stateDir: string): Promise<void> {
+  const own = await readProcess(process.pid);
+  const mark: SessionMark = { pid: process.pid, startedAt: own?.startedAt ?? 0, bootId: await bootId() };
+  await replaceFile(pathIn(stateDir), `${JSON.stringify(mark)}\n`);
+}
+
+/** Whether this very process has had a session with the gateway. */
+export async function hadSession(stateDir: string, pid: number, startedAt: number): Promise<boolean> {
+  const mark = await readJsonIfIntact<SessionMark>(pathIn(stateDir));
+  return mark !== null && mark.pid === pid && mark.startedAt === startedAt && mark.bootId === (await bootId());
 }

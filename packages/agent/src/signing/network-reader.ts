@@ -1,7 +1,21 @@
-import { ProbeFailure } from '../probes/http-exchange.ts';
-import { textAt } from '../probes/json-fields.ts';
-import { type NodeRequest, nodeProbedBy } from './ask-node.ts';
+import { create } from '@bufbuild/protobuf';
+import { ProbeSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { namingFailure, ProbeFailure } from '../probes/http-exchange.ts';
+import { askProbe, probeName } from '../probes/json-probe.ts';
+import { textAt } from '../probes/json-request.ts';
 import type { RunningProcess, SigningReader, SigningReading, SigningSource } from './signing-reader.ts';
+
+const TIMEOUT_MS = 10_000;
+
+export interface NodeRequest {
+  /** A JSON-RPC method, or a GET path if it starts with a slash. */
+  readonly name: string;
+  readonly params?: readonly unknown[];
+  readonly acceptedErrorCodes?: number[];
+}
+
+/** Sends a request and reads its response's body. @throws ProbeFailure that names the request */
+export type AskNode = <Value>(request: NodeRequest, read: (body: unknown) => Value) => Promise<Value>;
 
 interface NetworkRequest extends NodeRequest {
   /** The probes by which this kind of client is recognized. */
@@ -64,4 +78,18 @@ export function withNetwork(source: SigningSource, reader: SigningReader): Signi
 /** Operators know a chain ID as a decimal number. */
 function plain(name: string): string {
   return /^0x[\da-f]{1,16}$/i.test(name) ? String(BigInt(name)) : name;
+}
+
+/** Asks the endpoint to which the profile sends one of these methods or paths; null if it sends none. */
+export function nodeProbedBy({ component, probes }: SigningSource, names: readonly string[]): AskNode | null {
+  const known = probes.find(({ method, path }) => names.includes(method || path));
+  const endpoint = known && component.probes.endpoint(known.endpoint);
+  if (!known || !endpoint) return null;
+  return async ({ name, params = [], acceptedErrorCodes = [] }, read) => {
+    const target = name.startsWith('/') ? { path: name } : { method: name, paramsJson: JSON.stringify(params) };
+    const probe = create(ProbeSchema, { endpoint: known.endpoint, acceptedErrorCodes, ...target });
+    return namingFailure(probeName(probe), TIMEOUT_MS, async (signal) =>
+      read((await askProbe(probe, { ...endpoint, allow: [name] }, signal)).body),
+    );
+  };
 }

@@ -1,8 +1,7 @@
 import { selectSamples } from '../probes/component-probes.ts';
-import { numberAt, valueAt } from '../probes/json-fields.ts';
+import { numberAt, valueAt } from '../probes/json-request.ts';
 import { scrapeMetrics } from '../probes/metrics-scrape.ts';
-import { nodeProbedBy } from './ask-node.ts';
-import { withNetwork } from './network-reader.ts';
+import { nodeProbedBy, withNetwork } from './network-reader.ts';
 import type { RunningProcess, SigningReader, SigningSource } from './signing-reader.ts';
 import { VoteChecks, type VoteReading } from './vote-checks.ts';
 

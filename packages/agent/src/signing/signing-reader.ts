@@ -1,8 +1,31 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import type { SigningKeys, Standing } from '@hoodcloud/domain/signing/signing';
-import type { TurnUnit } from '@hoodcloud/domain/signing/turns';
+import { MARKS, type Mark, TURNS_KEPT, type Turns, type TurnUnit } from '@hoodcloud/domain/signing/turns';
 import type { ComponentProbes } from '../probes/component-probes.ts';
-import type { TurnLog } from './turn-log.ts';
+
+/** The latest turns of a validator, recorded in any order. Those in between are unread. */
+export class TurnLog implements Turns {
+  turns = '';
+  lastTurn = 0;
+
+  record(turn: number, mark: Mark): void {
+    if (this.turns === '' || turn > this.lastTurn) {
+      const gap = this.turns === '' ? 0 : Math.min(turn - this.lastTurn - 1, TURNS_KEPT);
+      this.turns = (this.turns + MARKS.unread.repeat(gap) + mark).slice(-TURNS_KEPT);
+      this.lastTurn = turn;
+      return;
+    }
+    const length = this.lastTurn - turn + 1;
+    if (length > TURNS_KEPT) return;
+    const marks = [...this.turns.padStart(length, MARKS.unread)];
+    this.turns = marks.with(-length, mark).join('');
+  }
+
+  clear(): void {
+    this.turns = '';
+    this.lastTurn = 0;
+  }
+}
 
 export interface SigningComponent {
   readonly probes: ComponentProbes;

@@ -1,7 +1,6 @@
 import { ProbeFailure } from '../probes/http-exchange.ts';
-import { numberAt, textAt, valueAt } from '../probes/json-fields.ts';
-import { nodeProbedBy } from './ask-node.ts';
-import { withNetwork } from './network-reader.ts';
+import { numberAt, textAt, valueAt } from '../probes/json-request.ts';
+import { nodeProbedBy, withNetwork } from './network-reader.ts';
 import type { SigningReader, SigningSource } from './signing-reader.ts';
 import { VoteChecks, type VoteReading } from './vote-checks.ts';
 

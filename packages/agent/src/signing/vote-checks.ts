@@ -1,6 +1,5 @@
 import { MARKS, type Mark } from '@hoodcloud/domain/signing/turns';
-import type { RunningProcess, SigningReader, SigningReading } from './signing-reader.ts';
-import type { TurnLog } from './turn-log.ts';
+import type { RunningProcess, SigningReader, SigningReading, TurnLog } from './signing-reader.ts';
 
 /** Several voting rounds on the chains that are read like this. */
 const CHECK_MS = 30_000;

@@ -2,7 +2,7 @@ import type { CheckpointUse } from '../checkpoint/checkpoints.ts';
 import { pause, untilTick } from '../host/timers.ts';
 import type { RunEnvironment } from './attempt/attempt-run.ts';
 import { mayRollBack } from './attempt/rollback-reserve.ts';
-import type { Component } from './executor/component.ts';
+import type { Component } from './executor/action.ts';
 import { recordedRequest } from './record/upgrade-request.ts';
 
 /** A migration can write gigabytes in this time, which the free-space floor allows for. */

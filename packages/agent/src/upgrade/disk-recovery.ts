@@ -3,7 +3,7 @@ import { phaseOfStep } from '@hoodcloud/domain/state/upgrade-phase';
 import { pause } from '../host/timers.ts';
 import { type RunEnvironment, runAttempt } from './attempt/attempt-run.ts';
 import { hasStaleReserve, reserveOf } from './attempt/rollback-reserve.ts';
-import type { Component } from './executor/component.ts';
+import type { Component } from './executor/action.ts';
 import type { AttemptRecord } from './record/attempt-record.ts';
 import { recordedRequest } from './record/upgrade-request.ts';
 import type { UpgradeHandler } from './upgrade-handler.ts';

@@ -11,7 +11,7 @@ import {
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { AttemptOperations } from './attempt/attempt-operations.ts';
 import type { RunEnvironment } from './attempt/attempt-run.ts';
-import type { Component } from './executor/component.ts';
+import type { Component } from './executor/action.ts';
 import type { ExecutionProgress } from './executor/executor.ts';
 import { Preflights } from './preflight/preflights.ts';
 import { type ArmedBeside, type AttemptCommand, recordedCommand } from './record/attempt-command.ts';

@@ -14,7 +14,7 @@ import { Systemctl } from '../../runtime/systemd/systemctl.ts';
 import { isOwnComponent } from '../../self-upgrade/own-component.ts';
 import { forgetCredential } from '../../state/agent-credential.ts';
 import { nodeStop } from '../node-commands.ts';
-import { report, requireIdle, saveDraft } from './joined-host.ts';
+import { report, requireIdle, saveDraft } from './host-files.ts';
 import type { RefreshParts } from './refresh-host.ts';
 
 const TIMEOUT_MS = 60_000;

@@ -29,8 +29,7 @@ import { loadCredential } from '../../state/agent-credential.ts';
 import { leaveHost } from '../membership.ts';
 import { mayPrepare } from '../observe-mode.ts';
 import type { AgentService } from './agent-service.ts';
-import { writeHostFile } from './host-files.ts';
-import { report, requireIdle, saveDraft } from './joined-host.ts';
+import { report, requireIdle, saveDraft, writeHostFile } from './host-files.ts';
 import { type NamingFlags, type PlannedNode, planNode, prepared } from './nodes-to-enroll.ts';
 
 /** The Ansible role looks for this line. */

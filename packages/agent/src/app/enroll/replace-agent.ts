@@ -7,8 +7,8 @@ import { AGENT_VERSION } from '../../connection/agent-version.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { renameDurably } from '../../host/atomic-file.ts';
 import { copyDurably } from '../../runtime/backup/file-backup.ts';
+import { hadSession } from '../../self-upgrade/handover.ts';
 import { AGENT_PATH, agentComponent } from '../../self-upgrade/own-component.ts';
-import { hadSession } from '../../self-upgrade/session-mark.ts';
 import { attemptInProgress } from '../../upgrade/record/attempt-store.ts';
 import { systemdAgentService } from './agent-service.ts';
 

@@ -1,7 +1,6 @@
 import { basename, join, resolve } from 'node:path';
 import { splitConfigOption, variablesInForce } from '../../runtime/cosmovisor/settings.ts';
-import type { Command, HostFacts, Service } from '../facts/host-facts.ts';
-import { fileOf, readFileOf } from '../facts/service-paths.ts';
+import { type Command, fileOf, type HostFacts, readFileOf, type Service } from '../facts/host-facts.ts';
 import { type Invocation, inlineScriptIndex, invocationOf, isShell, plainName } from './invocation.ts';
 import { environmentKey } from './script-variables.ts';
 import { commandsOfScript, MAX_STATEMENTS } from './shell-script.ts';

@@ -1,4 +1,6 @@
+import { join } from 'node:path';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
+import { isWithin } from '../../host/resolve-links.ts';
 
 /** Everything that the rules of discovery can learn about a host. Nothing here changes it. */
 export interface HostFacts {
@@ -102,4 +104,31 @@ export interface ContainerFacts {
   readonly image: string;
   readonly mounts: readonly { readonly source: string; readonly target: string }[];
   readonly composeProject: string | null;
+}
+
+/** Where a path of the service is stored on the host; null if it exists only inside a container. */
+export function storedPath({ container, root }: Service, path: string): string | null {
+  if (container === null) return root === null ? null : join(root, path);
+  const [mount] = container.mounts
+    .filter(({ target }) => isWithin(target, path))
+    .sort((one, other) => other.target.length - one.target.length);
+  return mount === undefined ? null : join(mount.source, path.slice(mount.target.length));
+}
+
+/** Where the host can read a path of the service. */
+export function readablePath(service: Service, path: string): string | null {
+  return storedPath(service, path) ?? (service.root === null ? null : join(service.root, path));
+}
+
+/** A file of the service. Its `realPath` is as the service sees it. */
+export async function fileOf(host: HostFacts, service: Service, path: string): Promise<FileFacts | null> {
+  const readable = readablePath(service, path);
+  const file = readable === null ? null : await host.file(readable);
+  // Links inside another root cannot be followed from here.
+  return file === null || readable === path ? file : { ...file, realPath: path };
+}
+
+export async function readFileOf(host: HostFacts, service: Service, path: string): Promise<Buffer | null> {
+  const readable = readablePath(service, path);
+  return readable === null ? null : host.read(readable, service.processes[0]?.account ?? service.account);
 }

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { listeningSockets } from './listening-sockets.ts';
 import { goModuleVersion } from './read-files.ts';
+import { listeningSockets } from './read-processes.ts';
 import { topLevelString } from './top-level-string.ts';
 
 it('a top-level string is found wherever it stands, however the file is cut into chunks', async () => {

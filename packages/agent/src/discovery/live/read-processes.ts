@@ -1,8 +1,10 @@
 import { readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { endianness } from 'node:os';
 import { ageMs } from '../../host/process-table.ts';
 import { variablesOf } from '../commands/unit-command.ts';
 import type { ProcessFacts, Socket } from '../facts/host-facts.ts';
-import { listeningSockets } from './listening-sockets.ts';
+
+const LISTEN = '0A';
 
 /** A process, with what is needed to assign it to a service. */
 export interface HostProcess extends ProcessFacts {
@@ -75,4 +77,25 @@ async function homeOf(root: string, uid: number): Promise<string> {
   const isFile = (await stat(path).catch(() => null))?.isFile();
   const lines = isFile ? (await readFile(path, 'utf8')).split('\n') : [];
   return lines.map((line) => line.split(':')).find((fields) => fields[2] === String(uid))?.[5] ?? '/';
+}
+
+/** The listening sockets in the text of /proc/net/tcp and tcp6, by inode. */
+export function listeningSockets(table: string): Map<string, Socket> {
+  const sockets = new Map<string, Socket>();
+  for (const line of table.split('\n')) {
+    const [, local = '', , state, , , , , , inode] = line.trim().split(/\s+/);
+    const [address = '', port = ''] = local.split(':');
+    if (state === LISTEN && inode)
+      sockets.set(inode, { address: addressText(address), port: Number.parseInt(port, 16) });
+  }
+  return sockets;
+}
+
+/** The kernel prints an address as 32-bit words in the processor's byte order. */
+function addressText(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex');
+  if (endianness() === 'LE') bytes.swap32();
+  if (bytes.length === 4 || bytes.toString('hex').startsWith(`${'0'.repeat(20)}ffff`))
+    return bytes.subarray(-4).join('.');
+  return new URL(`http://[${bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:')}]`).hostname.slice(1, -1);
 }

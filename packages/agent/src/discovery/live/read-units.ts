@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { isWithin } from '../../host/resolve-links.ts';
-import { type SystemUser, systemUser } from '../../runtime/service/system-user.ts';
+import { type SystemUser, systemUser } from '../../runtime/service/service-identity.ts';
 import { Systemctl } from '../../runtime/systemd/systemctl.ts';
 import { readProperties } from '../../runtime/systemd/unit-values.ts';
 import { splitQuoted } from '../commands/shell-words.ts';

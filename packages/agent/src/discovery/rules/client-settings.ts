@@ -7,8 +7,7 @@ import { AgentError } from '../../errors/agent-error.ts';
 import { leadingCommands, optionValues } from '../commands/arguments.ts';
 import { type Invocation, plainName } from '../commands/invocation.ts';
 import { UNKNOWN } from '../commands/shell-words.ts';
-import type { Account, HostFacts, Service } from '../facts/host-facts.ts';
-import { fileOf, readablePath } from '../facts/service-paths.ts';
+import { type Account, fileOf, type HostFacts, readablePath, type Service } from '../facts/host-facts.ts';
 
 const OFF = /^(|0|false|no|off|null)$/i;
 

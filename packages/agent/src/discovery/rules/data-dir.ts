@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isWithin } from '../../host/resolve-links.ts';
-import { fileOf } from '../facts/service-paths.ts';
+import { fileOf } from '../facts/host-facts.ts';
 import { chainOf } from './chain.ts';
 import type { ClientSettings } from './client-settings.ts';
 

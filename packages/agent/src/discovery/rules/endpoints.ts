@@ -3,7 +3,7 @@ import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { isWithin } from '../../host/resolve-links.ts';
-import { storedPath } from '../facts/service-paths.ts';
+import { storedPath } from '../facts/host-facts.ts';
 import { addressOf, type Route, routeTo, socketsOf } from './addresses.ts';
 import { type ClientSettings, isOn } from './client-settings.ts';
 import type { Interview } from './interview.ts';

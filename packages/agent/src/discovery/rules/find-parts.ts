@@ -1,14 +1,26 @@
 import { basename } from 'node:path';
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
+import { leadingCommands, optionValues } from '../commands/arguments.ts';
 import { followCommand, isLauncher, isSupervisor } from '../commands/follow-command.ts';
 import { type Invocation, invocationOf } from '../commands/invocation.ts';
 import type { HostFacts, Service } from '../facts/host-facts.ts';
-import { type EngineUnit, engineUnitOf, RECREATES, runsContainer } from './engine-units.ts';
 import type { Interview } from './interview.ts';
 import { forkSignOf, knownPart } from './known-part.ts';
 import type { Part } from './part.ts';
 import { clientsOfImage, type Match, matchAs, matchesAmong, runningPrograms, runsNode } from './recognize.ts';
 import { isEvidentlyNode, type Suspect, suspectIn, unknownPart } from './unknown-part.ts';
+
+/** A unit that runs a container with the `docker` or `podman` command. */
+export interface EngineUnit {
+  readonly unit: Service;
+  readonly args: readonly string[];
+  /** It creates the container at every start, as opposed to starting an existing one. */
+  readonly creates: boolean;
+}
+
+/** Continues a sentence about the unit. */
+const RECREATES =
+  'creates its container at every start, which would undo an upgrade. Run the container with Compose or a restart policy instead.';
 
 const CLIENT_CHOICES = ['no', 'other', ...new Set(RECOGNITIONS.map(({ preset }) => preset))];
 
@@ -163,4 +175,20 @@ function isManageable(
     isForeign && service.container === null && `runs the node under ${first.exe}, which an upgrade would stop too.`,
   ].find((reason) => typeof reason === 'string');
   return doubt === undefined || interview.confirm(service, doubt);
+}
+
+function engineUnitOf(unit: Service, configured: readonly Invocation[]): EngineUnit | null {
+  for (const { program, args } of unit.container === null ? configured : []) {
+    const verbs = leadingCommands(args.filter((word) => word !== 'container'));
+    if (!/^(docker|podman)$/.test(basename(program))) continue;
+    if (verbs.includes('run') || verbs.includes('start')) return { unit, args, creates: verbs.includes('run') };
+  }
+  return null;
+}
+
+function runsContainer({ args, creates }: EngineUnit, { runtime, container }: Service): boolean {
+  if (runtime?.type !== 'docker' || container === null) return false;
+  if (!creates) return args.includes(runtime.container);
+  const [name] = optionValues(args, 'name');
+  return name ? name === runtime.container : args.includes(container.image);
 }

@@ -1,5 +1,5 @@
 import { numberOf } from '@hoodcloud/domain/health/probe-value';
-import { parseSample } from '../../probes/prometheus-text.ts';
+import { parseSample } from '../../probes/metrics-scrape.ts';
 import type { HealthSource } from './findings.ts';
 
 /** A metric or a JSON path, with its number. */

@@ -3,8 +3,7 @@ import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import { isWithin } from '../../host/resolve-links.ts';
 import { findProgram, isSupervisor, supervisedBinary } from '../commands/follow-command.ts';
 import { type Invocation, invocationOf, namesOf, plainName } from '../commands/invocation.ts';
-import type { HostFacts, Service } from '../facts/host-facts.ts';
-import { fileOf, storedPath } from '../facts/service-paths.ts';
+import { fileOf, type HostFacts, type Service, storedPath } from '../facts/host-facts.ts';
 import type { Layout } from './findings.ts';
 import type { Interview } from './interview.ts';
 

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { withoutTag } from '../../runtime/docker/api/image-reference.ts';
-import { readablePath } from '../facts/service-paths.ts';
+import { readablePath } from '../facts/host-facts.ts';
 import type { ClientSettings } from './client-settings.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { Installation } from './install-path.ts';

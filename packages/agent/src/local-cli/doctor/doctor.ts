@@ -1,17 +1,18 @@
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
+import { nodesOf } from '../../config/host-nodes.ts';
+import { safeLine } from '../../discovery/discovery-text.ts';
 import { describeError } from '../../errors/agent-error.ts';
+import { changesOfHost } from '../../host-changes/current-changes.ts';
+import { canChange } from '../../host-changes/host-watch.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
-import { checkBackups } from './check-backups.ts';
-import { checkClock } from './check-clock.ts';
-import { checkComponents } from './check-components.ts';
-import { checkEndpoints } from './check-endpoints.ts';
+import { checkClock, checkMembership } from './check-agent.ts';
+import { checkComponents, checkEndpoints } from './check-components.ts';
 import { checkGateway } from './check-gateway.ts';
-import { checkLeftovers } from './check-leftovers.ts';
-import { checkMembership } from './check-membership.ts';
+import { checkBackups, checkLeftovers } from './check-leftovers.ts';
 import { checkRivals } from './check-rivals.ts';
-import { type Check, type ExaminedComponent, type Finding, type Patient, trouble } from './finding.ts';
+import { type Check, type ExaminedComponent, type Finding, ok, type Patient, trouble, warning } from './finding.ts';
 
 const CHECKS: Readonly<Record<string, Check>> = {
   membership: checkMembership,
@@ -69,4 +70,20 @@ export function doctorText(findings: readonly Finding[]): string {
     '',
     `${count('ok')} passed, ${count('warning')} with warnings, ${count('trouble')} failed`,
   ].join('\n');
+}
+
+const CHECK = 'agent.yaml';
+
+/** Compares the whole configuration with the host. @param node leaves out what concerns only other nodes */
+export async function checkHostChanges(config: AgentConfig, node?: string): Promise<Finding[]> {
+  if (!nodesOf(config).some(({ components }) => components.some(canChange))) return [];
+  try {
+    const { changed, added } = await changesOfHost(config);
+    const findings = [...changed, ...added]
+      .filter((one) => node === undefined || (one.node ?? node) === node)
+      .map(({ breaks, found, advice }) => (breaks ? trouble : warning)(CHECK, safeLine(found), safeLine(advice)));
+    return findings.length > 0 ? findings : [ok(CHECK, 'no changed service, path or port, and no new node, was found')];
+  } catch (error) {
+    return [trouble(CHECK, `the check could not run: ${describeError(error).message}`, 'run doctor as root')];
+  }
 }

@@ -2,8 +2,14 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { create } from '@bufbuild/protobuf';
-import type { CommandResult } from '@hoodcloud/contracts/wire/agent-v1';
-import { ArtifactKind, CommandSchema, CommandType, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  ArtifactKind,
+  type CommandResult,
+  CommandSchema,
+  CommandType,
+  Operation,
+  Outcome,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';

@@ -1,7 +1,7 @@
 import { type CommandResult, DataRestore } from '@hoodcloud/contracts/wire/agent-v1';
 import { AgentError } from '../../errors/agent-error.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
-import type { Component } from '../../upgrade/executor/component.ts';
+import type { Component } from '../../upgrade/executor/action.ts';
 import type { ExecutionProgress } from '../../upgrade/executor/executor.ts';
 import type { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import type { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';

@@ -1,6 +1,5 @@
 import { type Logger, pino } from 'pino';
-import { componentFor, sharedByAdapters } from '../../components/component-adapters.ts';
-import { checkpointsFor } from '../../components/component-checkpoints.ts';
+import { checkpointsFor, componentFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';

@@ -1,12 +1,11 @@
 import { HookPoint } from '@hoodcloud/contracts/wire/agent-v1';
 import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
-import type { Component } from '../../upgrade/executor/component.ts';
+import type { Component } from '../../upgrade/executor/action.ts';
 import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
 import { checkpointPolicySince, drainHooksOf, payloadOf } from './rollback-request.ts';
-import { versionNames } from './version-names.ts';
 
 /** What a rollback would do, shown to the operator for confirmation. */
 export interface RollbackPreview {
@@ -82,4 +81,23 @@ export async function describeRollback(
 function configPaths(plan: RollbackPlan): string[] {
   if (plan.kind === 'go_back') return plan.configs.map(({ path }) => path);
   return recordedRequest(plan.record).configFiles.map(({ path }) => path);
+}
+
+/**
+ * Maps checksums to version names, using this host's attempts: what an attempt installed is its target version, and
+ * what it found is its source version. The newest attempt wins.
+ * @param records newest first
+ */
+export function versionNames(records: readonly AttemptRecord[]): ReadonlyMap<string, string> {
+  const names = new Map<string, string>();
+  const name = (checksum: string | null | undefined, version: string) => {
+    if (checksum && version !== '' && version !== 'unknown' && !names.has(checksum)) names.set(checksum, version);
+  };
+  for (const record of records) {
+    const { artifact, sourceVersion, targetVersion } = payloadOf(record);
+    const member = artifact?.member ?? '';
+    name(record.progress.installedChecksum ?? (member === '' ? artifact?.checksum : null), targetVersion);
+    name(record.before.installedChecksum, sourceVersion);
+  }
+  return names;
 }

@@ -9,7 +9,7 @@ import {
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
-import type { Component } from '../../upgrade/executor/component.ts';
+import type { Component } from '../../upgrade/executor/action.ts';
 import type { AttemptCommand } from '../../upgrade/record/attempt-command.ts';
 import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
 import { readPayload, recordedRequest } from '../../upgrade/record/upgrade-request.ts';

@@ -7,7 +7,7 @@ import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
 import { AgentError } from '../../errors/agent-error.ts';
 import type { AgreedRollback, OnRollbackProgress } from './local-rollback.ts';
 import type { RollbackPreview } from './rollback-preview.ts';
-import { LOCAL_SOCKET, type SocketAnswer, type SocketRequest } from './socket-messages.ts';
+import { LOCAL_SOCKET, type SocketAnswer, type SocketRequest } from './socket-server.ts';
 
 /** Sends local CLI requests to the running agent over its socket. */
 export class SocketClient {

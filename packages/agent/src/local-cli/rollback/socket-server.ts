@@ -3,12 +3,28 @@ import { chmod, rm } from 'node:fs/promises';
 import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { toJson } from '@bufbuild/protobuf';
+import { type JsonValue, toJson } from '@bufbuild/protobuf';
 import { CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
-import type { LocalRollback } from './local-rollback.ts';
-import { LOCAL_SOCKET, type SocketAnswer, type SocketRequest } from './socket-messages.ts';
+import type { ExecutionProgress } from '../../upgrade/executor/executor.ts';
+import type { AgreedRollback, LocalRollback } from './local-rollback.ts';
+import type { RollbackPreview } from './rollback-preview.ts';
+
+/** A local CLI request to the running agent: one JSON document per line, over a socket that only root can open. */
+export type SocketRequest =
+  | { readonly do: 'preview'; readonly binaryName: string; readonly attemptId: string | null }
+  | { readonly do: 'roll_back'; readonly binaryName: string; readonly agreed: AgreedRollback };
+
+/** The agent's response. Anything but a progress update ends the request. */
+export type SocketAnswer =
+  | { readonly preview: RollbackPreview }
+  | { readonly progress: ExecutionProgress }
+  /** CommandResult as protobuf JSON. */
+  | { readonly result: JsonValue }
+  | { readonly error: { readonly code: string; readonly message: string } };
+
+export const LOCAL_SOCKET = 'hand.sock';
 
 /**
  * Serves local CLI requests on a socket in the state_dir, which only the agent's user can open. The caller must hold the

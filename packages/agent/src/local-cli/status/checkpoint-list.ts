@@ -1,6 +1,6 @@
 import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { storeOf } from '../../checkpoint/saved-tree.ts';
-import { checkpointsFor } from '../../components/component-checkpoints.ts';
+import { checkpointsFor } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { nodeName } from '../../config/host-nodes.ts';
 import { AgentError } from '../../errors/agent-error.ts';

@@ -3,7 +3,7 @@ import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { FAILED_VERSION_LOG } from '../../upgrade/attempt/attempt-run.ts';
 import { type AttemptRecord, openOperations, undoneLocally } from '../../upgrade/record/attempt-record.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';

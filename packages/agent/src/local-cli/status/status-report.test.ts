@@ -6,8 +6,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { ProcessHost } from '../../testing/process-host.ts';
 import { failedVersionLog, historyReport } from './history-report.ts';
 import { historyText } from './history-text.ts';
-import { statusReport } from './status-report.ts';
-import { statusText } from './status-text.ts';
+import { statusReport, statusText } from './status-report.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 

@@ -1,5 +1,5 @@
 import { nullOn } from '../../errors/agent-error.ts';
-import { callProgram } from '../../host/program-call.ts';
+import { callProgram } from '../../host/run-command.ts';
 
 const TIMEOUT_MS = 20_000;
 

@@ -13,11 +13,10 @@ import {
   tempBeside,
   withFile,
 } from '../../host/atomic-file.ts';
-import { isDiskFull } from '../../host/disk-trouble.ts';
 import { copyAttributes, type ExtendedAttributes, extendedAttributesOf } from '../../host/extended-attributes.ts';
 import { type FileHashes, hashFile, hashFileIfThere } from '../../host/file-hash.ts';
 import { type RoomNeeded, requireRoom } from '../../host/free-space.ts';
-import { explainingHostErrors, HostError } from '../../host/host-error.ts';
+import { explainingHostErrors, HostError, isDiskFull } from '../../host/host-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { sizeOf } from '../../host/read-if-there.ts';
 import { requireReplaceable } from '../../host/replaceable.ts';

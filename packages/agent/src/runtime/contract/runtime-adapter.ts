@@ -324,3 +324,8 @@ export interface SignatureSource {
   /** The checksum list that the signature covers. Absent: it covers the download, or is a clear-signed list. */
   readonly checksumsUrl?: string | undefined;
 }
+
+/** The checksum that the host reports once the artifact is installed; null if only the download can tell. */
+export function knownChecksum({ checksum, member, files, installedChecksum }: WantedArtifact): string | null {
+  return installedChecksum ?? (member === null && files === undefined ? checksum : null);
+}

@@ -1,5 +1,9 @@
-import { dirname, join, resolve } from 'node:path';
-import { linkTextOf } from '../../host/read-if-there.ts';
+import { lstat, rm } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { attributesOf, removeDurably, replaceFile } from '../../host/atomic-file.ts';
+import { linkTextOf, readTextIfThere } from '../../host/read-if-there.ts';
+import { parseJson } from '../../host/record-file.ts';
+import { isSamePlanName, PLAN_FILE, parsePlan } from '../service/plan-file.ts';
 
 const BEHIND_CURRENT = /^(.*)\/cosmovisor\/current\/(bin\/[^/]+)$/;
 const MAX_LINKS = 8;
@@ -47,4 +51,64 @@ export async function linkTarget(path: string): Promise<string | null> {
 function escapeByte(byte: number): string {
   const character = String.fromCharCode(byte);
   return UNESCAPED.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+}
+
+/**
+ * The `upgrade-info.json` of a directory. In a release's directory it is Cosmovisor's only record of which plan runs:
+ * when it differs from the one in `data`, Cosmovisor kills the node and upgrades it.
+ */
+export interface PlanRecord {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Null when the directory has none. */
+export async function readPlanRecord(directory: string): Promise<PlanRecord | null> {
+  const text = await readTextIfThere(join(directory, PLAN_FILE));
+  const plan = text === null ? null : parsePlan(text);
+  return plan === null || text === null ? null : { name: plan.name, text };
+}
+
+/** The plan that the node, or `cosmovisor add-upgrade`, wrote last. */
+export function readNodePlan({ home }: CosmovisorLayout): Promise<PlanRecord | null> {
+  return readPlanRecord(join(home, 'data'));
+}
+
+/** The names of the plans that `cosmovisor add-batch-upgrade` has queued, after the pending one. Empty without a batch. */
+export async function queuedPlans(layout: CosmovisorLayout): Promise<string[]> {
+  const batch = parseBatch((await readTextIfThere(join(layout.home, 'data', `${PLAN_FILE}.batch`))) ?? '[]');
+  if (batch.length === 0) return [];
+  const [plan, applied] = await Promise.all([readNodePlan(layout), readPlanRecord(layout.current)]);
+  return plan === null || isSamePlanName(plan.name, applied?.name ?? '') ? batch : [...new Set([plan.name, ...batch])];
+}
+
+function parseBatch(text: string): string[] {
+  const plans = parseJson(text); // Cosmovisor ignores a damaged file too
+  return Array.isArray(plans) ? plans.flatMap((plan) => parsePlan(JSON.stringify(plan))?.name ?? []) : [];
+}
+
+/** Writes the record with the directory's owner, so that Cosmovisor can replace it; null removes it. */
+export async function writePlanRecord(directory: string, text: string | null): Promise<void> {
+  const owner = await attributesOf(directory);
+  if (owner === null) return;
+  const path = join(directory, PLAN_FILE);
+  if (text === null) return removeDurably(path);
+  // The node's user owns the directory: a link there must not lead the agent to another file.
+  if ((await lstat(path).catch(() => null))?.isSymbolicLink()) await rm(path);
+  await replaceFile(path, text, { mode: 0o644, uid: owner.uid, gid: owner.gid });
+}
+
+/** Whether a directory's name is the one that a plan has, in either case, or the plan's name itself. */
+export function isNamedAfterPlan(directoryName: string, planName: string): boolean {
+  return [planName, planDirectoryName(planName, false) ?? ''].some((name) => isSamePlanName(name, directoryName));
+}
+
+/**
+ * The record that `to` needs when the agent points `current` from `from` to it. The node's own plan file is copied only
+ * into that plan's directory or out of it: it may have been written ahead, and Cosmovisor would then skip the fork.
+ */
+export async function planRecordToCarry(layout: CosmovisorLayout, from: string, to: string): Promise<string | null> {
+  const plan = await readNodePlan(layout);
+  const isApplied = plan !== null && [from, to].some((path) => isNamedAfterPlan(basename(path), plan.name));
+  return (isApplied ? plan : await readPlanRecord(from))?.text ?? null;
 }

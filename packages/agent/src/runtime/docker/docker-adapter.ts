@@ -4,7 +4,7 @@ import { followLinks } from '../../host/atomic-file.ts';
 import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { fingerprintOf } from '../../host/file-fingerprint.ts';
 import type { FileHashes } from '../../host/file-hash.ts';
-import { backupRoot } from '../backup/backup-root.ts';
+import { backupRoot } from '../backup/backup-manifest.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
 import { reserveConfigs, reserveRewrite, reserveServiceFiles } from '../backup/reserve-files.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
@@ -20,7 +20,7 @@ import {
 } from '../contract/runtime-adapter.ts';
 import { ConfigFileAdapter } from '../files/config-file-adapter.ts';
 import type { ContainerView, DockerApi } from './api/docker-api.ts';
-import { saveContents } from './backup/complete-backup.ts';
+import { reserveContainer, saveContents } from './backup/complete-backup.ts';
 import {
   type ContainerBackup,
   keptBackups,
@@ -30,11 +30,10 @@ import {
   writeContainerBackup,
 } from './backup/container-backup.ts';
 import { LegacyBackups } from './backup/legacy-backups.ts';
-import { reserveContainer } from './backup/reserve-engine.ts';
 import { removeStagedImage, stageImage } from './backup/saved-image.ts';
 import { noteOverwritten, savedLayerHasFiles } from './backup/saved-layer.ts';
-import { ImageHistory } from './images/image-history.ts';
 import type { PullBackoff } from './images/image-pull.ts';
+import { ImageHistory } from './images/image-records.ts';
 import { ImageStore } from './images/image-store.ts';
 import { NodeImages } from './images/node-images.ts';
 import { defaultDockerConfig } from './images/registry-credentials.ts';

@@ -8,13 +8,13 @@ import { namesInFolder } from '../../host/read-if-there.ts';
 import { isWithin, resolveLinks } from '../../host/resolve-links.ts';
 import { DEFAULT_DRY_START, trialNotes, trialOutput } from '../artifacts/dry-start.ts';
 import { packageOf } from '../artifacts/package-owner.ts';
-import { backupRoot } from '../backup/backup-root.ts';
+import { backupRoot } from '../backup/backup-manifest.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
 import { reserveConfigs } from '../backup/reserve-files.ts';
-import { knownChecksum } from '../contract/known-checksum.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
+  knownChecksum,
   type LockWait,
   type ReservedAttempt,
   RuntimeError,

@@ -8,15 +8,14 @@ import { isDebianPackage } from '../artifacts/archive/archive-format.ts';
 import { requireExecutable } from '../artifacts/elf-header.ts';
 import { requireBackup, restoreFile } from '../backup/file-backup.ts';
 import { reserveReleaseFiles } from '../backup/reserve-files.ts';
-import { knownChecksum } from '../contract/known-checksum.ts';
 import {
   type ArtifactHandle,
+  knownChecksum,
   type ReservedAttempt,
   RuntimeError,
   type WantedArtifact,
 } from '../contract/runtime-adapter.ts';
-import { findLayout } from '../cosmovisor/layout.ts';
-import { planRecordToCarry } from '../cosmovisor/plan-record.ts';
+import { findLayout, planRecordToCarry } from '../cosmovisor/layout.ts';
 import { ArtifactAttributes } from '../release/artifact-attributes.ts';
 import { checkReleasePath, otherReleases, type ReleasePath, releasePath } from '../release/release-path.ts';
 import { earlierReleases, switchRelease } from '../release/release-switch.ts';

@@ -22,13 +22,10 @@ import type { ReleaseSettings } from '../kinds/release-kind.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
 import { errorLine, startFailed } from '../service/error-line.ts';
 import { NodeProcessTracker } from '../service/node-process.ts';
-import { systemUser } from '../service/system-user.ts';
-import type { ProcessRuntimeConfig } from './process-config.ts';
+import { systemUser } from '../service/service-identity.ts';
 import { ProcessHooks } from './process-hooks.ts';
-import { ServiceFiles, type SupervisorState } from './service-files.ts';
-import { tailOfLog } from './service-log.ts';
-import { processesOfService } from './service-processes.ts';
-import { executableAge, stateOf } from './service-state.ts';
+import { type ProcessRuntimeConfig, ServiceFiles, type SupervisorState, tailOfLog } from './service-files.ts';
+import { executableAge, processesOfService, stateOf } from './service-processes.ts';
 import { supervisorCommand } from './supervisor-command.ts';
 
 /** The poll interval is 1% of the time waited so far, so polling adds little to any wait. */

@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sendSignal } from '../../host/process-table.ts';
-import { plainEnvironment } from '../../host/program-call.ts';
-import { type CommandEnd, runCommand } from '../../host/run-command.ts';
+import { type CommandEnd, plainEnvironment, runCommand } from '../../host/run-command.ts';
 import type { HookCall, HookRunner } from '../contract/hook-contract.ts';
 import { type HookPaths, requireAllowed, withPaths } from '../contract/hook-runner.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
-import { systemUser } from '../service/system-user.ts';
+import { systemUser } from '../service/service-identity.ts';
 import { processesMarked } from './service-processes.ts';
 
 /** An environment variable that identifies a hook's process and all its descendants. */

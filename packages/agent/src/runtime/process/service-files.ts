@@ -1,9 +1,11 @@
-import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { appendFileSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { copyFile, mkdir, open, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { orNullOn } from '../../errors/agent-error.ts';
-import { isDiskFull } from '../../host/disk-trouble.ts';
+import { withFile } from '../../host/atomic-file.ts';
+import { isDiskFull } from '../../host/host-error.ts';
 import type { ProcessIdentity } from '../../host/process-table.ts';
+import { sizeOf } from '../../host/read-if-there.ts';
 import { writeJson } from '../../host/record-file.ts';
 
 /** How the supervisor runs the node; written by the agent, read before each start of the node. */
@@ -107,4 +109,53 @@ export class ServiceFiles {
   #read<T>(name: string): T | null {
     return orNullOn(['ENOENT'], () => JSON.parse(readFileSync(join(this.folder, name), 'utf8')));
   }
+}
+
+const MARK = '--- started by hoodcloud-agent';
+const TAIL_BYTES = 256 * 1024;
+
+/** Restarts after a crash leave no mark: their lines belong to the start that failed. */
+export function markDeliberateStart(path: string): void {
+  try {
+    appendFileSync(path, `${MARK} at ${new Date().toISOString()} ---\n`, { mode: 0o640 });
+  } catch (error) {
+    if (!isDiskFull(error)) throw error; // a missing mark must not delay the start
+  }
+}
+
+/**
+ * Keeps the log from filling the disk by copying and truncating it. The node writes directly to the file rather than to
+ * a pipe, because it outlives its supervisor. Lines written during the copy may be lost.
+ */
+export async function rotateLog(path: string, maxBytes: number): Promise<void> {
+  if ((await sizeOf(path)) <= maxBytes) return;
+  await copyFile(path, `${path}.1`);
+  await truncate(path);
+}
+
+/** Last lines since the latest deliberate start, oldest first. */
+export async function tailOfLog(path: string, maxLines: number): Promise<string[]> {
+  const size = await sizeOf(path);
+  if (size === 0) return [];
+  return withFile(open(path, 'r'), async (file) => {
+    const bytes = Buffer.alloc(Math.min(size, TAIL_BYTES));
+    await file.read(bytes, 0, bytes.length, size - bytes.length);
+    const lines = bytes.toString('utf8').replace(/\n$/, '').split('\n');
+    const start = lines.findLastIndex((line) => line.startsWith(MARK));
+    return lines.slice(start + 1).slice(-maxLines);
+  });
+}
+
+export interface ProcessRuntimeConfig {
+  readonly type: 'process';
+  /** The binary and its arguments. */
+  readonly command: readonly string[];
+  readonly cwd: string | null;
+  readonly env: Readonly<Record<string, string>>;
+  /** Name or number; by default the agent's own user. */
+  readonly user: string | null;
+  readonly stop_signal: 'SIGTERM' | 'SIGINT';
+  readonly restart_delay_ms: number;
+  /** Start the node with the agent, unless an operator has stopped it. */
+  readonly autostart: boolean;
 }

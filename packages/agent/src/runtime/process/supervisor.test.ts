@@ -10,8 +10,7 @@ import { isAlive } from '../../host/process-table.ts';
 import { writeWithFolders } from '../../testing/conformance/conformance.ts';
 import { TEST_NODE_SCRIPT, testArtifact } from '../../testing/runtime/test-artifacts.ts';
 import { ProcessAdapter } from './process-adapter.ts';
-import { ServiceFiles } from './service-files.ts';
-import { tailOfLog } from './service-log.ts';
+import { ServiceFiles, tailOfLog } from './service-files.ts';
 import { processesOfService } from './service-processes.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });

@@ -2,8 +2,14 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { lockProcess } from '../../host/process-lock.ts';
 import { bootId, isAlive, type ProcessIdentity, readProcess, sendSignal } from '../../host/process-table.ts';
-import { type DesiredState, ServiceFiles, type ServiceSpec, type SupervisorState } from './service-files.ts';
-import { markDeliberateStart, rotateLog } from './service-log.ts';
+import {
+  type DesiredState,
+  markDeliberateStart,
+  rotateLog,
+  ServiceFiles,
+  type ServiceSpec,
+  type SupervisorState,
+} from './service-files.ts';
 import { processesOfService, serviceMark } from './service-processes.ts';
 
 /** Poll interval for the desired state, an adopted node and the log size. */

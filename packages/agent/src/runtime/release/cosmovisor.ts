@@ -6,10 +6,16 @@ import { explainingHostErrors } from '../../host/host-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { backUpFiles } from '../backup/file-backup.ts';
 import { type RuntimeAdapter, RuntimeError } from '../contract/runtime-adapter.ts';
-import { type CosmovisorLayout, planDirectoryName } from '../cosmovisor/layout.ts';
-import { isSamePlanName } from '../cosmovisor/plan-file.ts';
-import { isNamedAfterPlan, readNodePlan, readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
+import {
+  type CosmovisorLayout,
+  isNamedAfterPlan,
+  planDirectoryName,
+  readNodePlan,
+  readPlanRecord,
+  writePlanRecord,
+} from '../cosmovisor/layout.ts';
 import { type CosmovisorSettings, readSettings } from '../cosmovisor/settings.ts';
+import { isSamePlanName } from '../service/plan-file.ts';
 import { releaseChecksum } from '../tree/inventory.ts';
 import { shareLiveFiles, signingStateIn } from '../tree/live-files.ts';
 import { placeStagedTree, readStaged, withdrawStagedTree } from '../tree/staged-release.ts';

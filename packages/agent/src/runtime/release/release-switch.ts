@@ -10,14 +10,13 @@ import {
   tempBeside,
   withFile,
 } from '../../host/atomic-file.ts';
-import { isDiskFull } from '../../host/disk-trouble.ts';
-import { HostError } from '../../host/host-error.ts';
+import { HostError, isDiskFull } from '../../host/host-error.ts';
 import { linkTextOf } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { keptFor } from '../../host/reserve-access.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { readBackupFile } from '../backup/backup-manifest.ts';
-import { readPlanRecord, writePlanRecord } from '../cosmovisor/plan-record.ts';
+import { readPlanRecord, writePlanRecord } from '../cosmovisor/layout.ts';
 import { shareLiveFiles } from '../tree/live-files.ts';
 import { type ReleasePath, releasePath } from './release-path.ts';
 

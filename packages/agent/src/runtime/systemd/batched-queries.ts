@@ -1,4 +1,4 @@
-import type { Called } from '../../host/program-call.ts';
+import type { Called } from '../../host/run-command.ts';
 
 /** Queries units and returns their descriptions in the order of the names, separated by empty lines. */
 type AskAbout = (units: readonly string[]) => Promise<Called>;

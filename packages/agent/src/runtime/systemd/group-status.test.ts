@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
 import { groupStatus } from './group-status.ts';
-import { serviceIn } from './units-running.ts';
+import { serviceIn } from './unit-status.ts';
 
 type Changes = Partial<RuntimeStatus>;
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
-import type { SystemUser } from '../service/system-user.ts';
+import type { SystemUser } from '../service/service-identity.ts';
 
 /** The systemd instance that runs a unit (system or user), and its directories. */
 export interface ManagerScope {

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type CallAs, type Called, callProgram } from '../../host/program-call.ts';
+import { type CallAs, type Called, callProgram } from '../../host/run-command.ts';
 import { oneAtATime, withTimeout } from '../../host/timers.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
-import { systemUser } from '../service/system-user.ts';
+import { systemUser } from '../service/service-identity.ts';
 import { BatchedQueries } from './batched-queries.ts';
 import { ManagerBus } from './bus/manager-bus.ts';
 import { MACHINE_SCOPE, type ManagerScope, runtimeDirOf, userScope } from './manager-scope.ts';

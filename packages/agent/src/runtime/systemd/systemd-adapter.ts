@@ -14,7 +14,7 @@ import type { Systemctl } from './systemctl.ts';
 import { type SystemdParts, SystemdService, type SystemdUnit } from './systemd-service.ts';
 import { UnitGroup } from './unit-group.ts';
 import { UnitHooks } from './unit-hooks.ts';
-import { unitsRunning } from './units-running.ts';
+import { unitsRunning } from './unit-status.ts';
 
 const LIST_IT = 'add it to runtime.additional_units in agent.yaml';
 

@@ -1,5 +1,4 @@
-import { plainEnvironment } from '../../host/program-call.ts';
-import { type CommandEnd, runCommand } from '../../host/run-command.ts';
+import { type CommandEnd, plainEnvironment, runCommand } from '../../host/run-command.ts';
 import type { HookCall, HookRunner } from '../contract/hook-contract.ts';
 import { type HookPaths, requireAllowed, withPaths } from '../contract/hook-runner.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';

@@ -4,8 +4,8 @@ import { syncFolder } from '../../host/atomic-file.ts';
 import { type FileHashes, hashFileIfThere } from '../../host/file-hash.ts';
 import { requireFreeSpace } from '../../host/free-space.ts';
 import { HostError } from '../../host/host-error.ts';
-import { callProgram } from '../../host/program-call.ts';
 import { ancestorsOf } from '../../host/resolve-links.ts';
+import { callProgram } from '../../host/run-command.ts';
 import { contentOf, entryOnDisk, lstatIfThere, type TreeEntry } from './tree-entry.ts';
 
 const PATHS_PER_CALL = 200;

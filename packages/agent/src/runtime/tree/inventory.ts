@@ -5,8 +5,7 @@ import { checksumOf, type FileHashes } from '../../host/file-hash.ts';
 import { programType } from '../../host/file-type.ts';
 import { parseJson } from '../../host/record-file.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
-import { isKeyFile } from './protected-files.ts';
-import { contentOf, entryOnDisk, isCode, lstatIfThere, type TreeEntry } from './tree-entry.ts';
+import { contentOf, entryOnDisk, isCode, isKeyFile, lstatIfThere, type TreeEntry } from './tree-entry.ts';
 
 /**
  * The list of a release's files. It is stored next to the binary and installed with it, so it stays true when a symlink

@@ -7,8 +7,7 @@ import { hashFile } from '../../host/file-hash.ts';
 import { programType } from '../../host/file-type.ts';
 import { ancestorsOf } from '../../host/resolve-links.ts';
 import { makeParents, moveOwnFiles } from './own-files.ts';
-import { isProtected } from './protected-files.ts';
-import { isLibrary, lstatIfThere } from './tree-entry.ts';
+import { isLibrary, isProtected, lstatIfThere } from './tree-entry.ts';
 
 /** SQLite would apply these to another database of the same name. */
 const JOURNALS = ['-wal', '-shm', '-journal'];

@@ -8,9 +8,8 @@ import { ancestorsOf, resolveLinks } from '../../host/resolve-links.ts';
 import { directoriesOf, setOwnerAndMode } from './copy-tree.ts';
 import { type Inventory, inventoryPath } from './inventory.ts';
 import { moveOwnFiles } from './own-files.ts';
-import { isKeyFile } from './protected-files.ts';
 import { switchTree } from './switch-tree.ts';
-import { isCode, lstatIfThere, type TreeEntry } from './tree-entry.ts';
+import { isCode, isKeyFile, lstatIfThere, type TreeEntry } from './tree-entry.ts';
 
 /**
  * A release of several files between its download and its installation. It waits in a staging directory on the file

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { ComponentProbes } from '../../probes/component-probes.ts';
 import { addressOf, ValidatorRpcServer } from '../../testing/validator-rpc-server.ts';
-import { TurnLog } from '../turn-log.ts';
+import { TurnLog } from '../signing-reader.ts';
 import { cometbftReader } from './cometbft-reader.ts';
 
 let node: ValidatorRpcServer;

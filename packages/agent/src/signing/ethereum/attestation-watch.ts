@@ -1,7 +1,6 @@
 import { type BeaconValidator, dueIn, epochMark, standingIn } from '@hoodcloud/domain/signing/attestations';
 import { type BeaconApi, BeaconFailure, type ChainClock } from '../../probes/beacon-api.ts';
-import type { SigningReading } from '../signing-reader.ts';
-import type { TurnLog } from '../turn-log.ts';
+import type { SigningReading, TurnLog } from '../signing-reader.ts';
 
 /** Rewards exist for an epoch once the next one has ended. */
 const REWARDS_AFTER_EPOCHS = 2;

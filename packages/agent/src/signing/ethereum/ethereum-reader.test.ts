@@ -4,8 +4,7 @@ import { JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ProbeConfig } from '../../probes/component-probes.ts';
 import { presetSource } from '../../testing/preset-source.ts';
-import type { SigningReader, SigningReading } from '../signing-reader.ts';
-import { TurnLog } from '../turn-log.ts';
+import { type SigningReader, type SigningReading, TurnLog } from '../signing-reader.ts';
 import { ethereumReader } from './ethereum-reader.ts';
 
 let now: number;

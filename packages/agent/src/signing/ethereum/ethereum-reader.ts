@@ -3,8 +3,7 @@ import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { BeaconApi } from '../../probes/beacon-api.ts';
 import { ProbeFailure } from '../../probes/http-exchange.ts';
 import { withNetwork } from '../network-reader.ts';
-import type { RunningProcess, SigningReader, SigningReading, SigningSource } from '../signing-reader.ts';
-import type { TurnLog } from '../turn-log.ts';
+import type { RunningProcess, SigningReader, SigningReading, SigningSource, TurnLog } from '../signing-reader.ts';
 import { AttestationWatch, type Followed } from './attestation-watch.ts';
 import { LoadedKeys } from './loaded-keys.ts';
 

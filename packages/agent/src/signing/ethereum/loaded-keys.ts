@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { readClientToken } from '../../probes/authorization.ts';
 import { namingFailure, ProbeFailure } from '../../probes/http-exchange.ts';
-import { lacksRoute, listIn, textAt } from '../../probes/json-fields.ts';
-import { type Endpoint, messageIn, requestJson } from '../../probes/json-request.ts';
+import { type Endpoint, lacksRoute, listIn, messageIn, requestJson, textAt } from '../../probes/json-request.ts';
 
 const TIMEOUT_MS = 10_000;
 /** After a start, a list that lacks keys is believed once it has not changed for this long. */

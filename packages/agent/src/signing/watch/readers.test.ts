@@ -4,9 +4,8 @@ import { JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { presetSource } from '../../testing/preset-source.ts';
 import { polkadotReader } from '../polkadot-reader.ts';
-import type { SigningReader, SigningReading } from '../signing-reader.ts';
+import { type SigningReader, type SigningReading, TurnLog } from '../signing-reader.ts';
 import { solanaReader } from '../solana-reader.ts';
-import { TurnLog } from '../turn-log.ts';
 import { READERS } from './readers.ts';
 
 let server: JsonServer;

@@ -2,8 +2,14 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { Probe, SigningReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { describeError } from '../../errors/agent-error.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
-import type { ReaderFactory, RunningProcess, SigningReader, SigningReading, SigningSource } from '../signing-reader.ts';
-import { TurnLog } from '../turn-log.ts';
+import {
+  type ReaderFactory,
+  type RunningProcess,
+  type SigningReader,
+  type SigningReading,
+  type SigningSource,
+  TurnLog,
+} from '../signing-reader.ts';
 import { READERS } from './readers.ts';
 
 /** How long a heartbeat waits for a reading. A later one goes out with the next heartbeat. */

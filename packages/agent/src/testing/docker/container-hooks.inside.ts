@@ -1,9 +1,9 @@
 import { chmod, chown, mkdir, mkdtemp, readFile, readlink, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { create } from '@bufbuild/protobuf';
-import type { CommandResult } from '@hoodcloud/contracts/wire/agent-v1';
 import {
   ArtifactKind,
+  type CommandResult,
   CommandSchema,
   CommandType,
   HookPoint,

@@ -1,15 +1,15 @@
 import { rm } from 'node:fs/promises';
 import { checksumOf } from '../../host/file-hash.ts';
 import type { HookRunner } from '../../runtime/contract/hook-contract.ts';
-import type {
-  AcquireOptions,
-  ArtifactHandle,
-  RuntimeAdapter,
-  RuntimeStatus,
-  StartOptions,
-  WantedArtifact,
+import {
+  type AcquireOptions,
+  type ArtifactHandle,
+  type RuntimeAdapter,
+  RuntimeError,
+  type RuntimeStatus,
+  type StartOptions,
+  type WantedArtifact,
 } from '../../runtime/contract/runtime-adapter.ts';
-import { RuntimeError } from '../../runtime/contract/runtime-adapter.ts';
 import type { FakeHost } from './fake-host.ts';
 
 /** Called before each method with its name; what it throws, the method rejects with. */

@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { type ReleaseFiles, writeFiles } from '@hoodcloud/testkit/release-files';
 import { checksumOf, FileHashes } from '../../host/file-hash.ts';
-import { backupRoot } from '../../runtime/backup/backup-root.ts';
+import { backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import type { ArtifactHandle, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import { FileAdapter } from '../../runtime/files/file-adapter.ts';
 import type { ReleaseSettings } from '../../runtime/kinds/release-kind.ts';

@@ -1,8 +1,7 @@
 import { fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
 import { CommandResultSchema, CommandSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
-import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
-import { checkpointsFor } from '../../components/component-checkpoints.ts';
+import { adapterFor, checkpointsFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import { loadAgentConfig } from '../../config/agent-config.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
 import { Supervisor } from '../../runtime/process/supervisor.ts';

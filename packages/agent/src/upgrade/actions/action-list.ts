@@ -1,17 +1,14 @@
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { UpgradeAction } from '../executor/action.ts';
-import { acquireArtifact } from './acquire-artifact.ts';
-import { backupState } from './backup-state.ts';
+import { acquireArtifact, installArtifact, verifyArtifact, verifyOnly } from './artifact-actions.ts';
+import { backupState, checkBeforeBackup } from './backup-state.ts';
 import { dutyQuestion } from './duty-question.ts';
 import { withHostCheck } from './host-check.ts';
-import { installArtifact } from './install-artifact.ts';
 import { withProbeCheck } from './probe-check.ts';
-import { reloadDaemon } from './reload-daemon.ts';
 import { startNode } from './start-node.ts';
 import { stopNode } from './stop-node.ts';
 import { vendorHookAction } from './vendor-hook.ts';
-import { verifyArtifact } from './verify-artifact.ts';
-import { writeConfigs } from './write-configs.ts';
+import { reloadDaemon, writeConfigs } from './write-configs.ts';
 
 /** The eight primitives in their order; the same for every chain and every runtime (spec "Action Primitives"). */
 export const UPGRADE_ACTIONS: readonly UpgradeAction[] = [
@@ -46,4 +43,48 @@ export function actionsWith(hooks: readonly VendorHook[]): readonly UpgradeActio
     if (action === startNode) return [...at('after_install'), action];
     return [action];
   });
+}
+
+/**
+ * Staging runs the checks for a backup, but does not make one. Otherwise an undo would lose config edits made between
+ * staging and the upgrade.
+ */
+const checkConfigs: UpgradeAction = {
+  ...backupState,
+  isAlreadyDone: async () => false,
+  execute: checkBeforeBackup,
+};
+
+/** The actions that do not need a stopped node, in upgrade order. */
+export const STAGE_ACTIONS: readonly UpgradeAction[] = [
+  withHostCheck(withProbeCheck(checkConfigs)),
+  acquireArtifact,
+  verifyOnly,
+];
+
+/** A prefetch leaves the checks of the node to the upgrade, which follows soon. */
+export const PREFETCH_ACTIONS: readonly UpgradeAction[] = [acquireArtifact, verifyOnly];
+
+/**
+ * Lets `due` abort the actions before the stop, so that a slow download or a long duty does not keep a halted node from
+ * its swap. Once the node is being stopped, the attempt runs to its end.
+ */
+export function givingWay(actions: readonly UpgradeAction[], due: AbortSignal | undefined): readonly UpgradeAction[] {
+  if (due === undefined) return actions;
+  const stop = actions.findIndex(({ name }) => name === 'stop_node');
+  return actions.map((action, index) => (stop !== -1 && index >= stop ? action : abortable(action, due)));
+}
+
+function abortable(action: UpgradeAction, due: AbortSignal): UpgradeAction {
+  return {
+    ...action,
+    execute: async (params) => {
+      due.throwIfAborted();
+      try {
+        await action.execute({ ...params, signal: AbortSignal.any([params.signal, due]) });
+      } finally {
+        due.throwIfAborted(); // whatever the action made of the abort, this is its cause
+      }
+    },
+  };
 }

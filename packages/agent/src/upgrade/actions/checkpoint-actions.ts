@@ -5,11 +5,10 @@ import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { CheckpointPlan, CheckpointRequest } from '../../checkpoint/checkpoint-plan.ts';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
-import type { ActionParams, Findings, UpgradeAction } from '../executor/action.ts';
-import type { Component } from '../executor/component.ts';
+import type { ActionParams, Component, Findings, UpgradeAction } from '../executor/action.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { RequestedCheckpoint, UpgradeRequest } from '../record/upgrade-request.ts';
-import { ensureStopped } from './ensure-stopped.ts';
+import { ensureStopped } from './stop-conditions.ts';
 import { wantedChecksum } from './wanted-checksum.ts';
 
 /** Lets a step clean up after its own time limit, instead of failing the upgrade. */

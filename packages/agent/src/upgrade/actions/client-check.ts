@@ -9,8 +9,7 @@ import { type ClientFacts, forkSign, needsBinaryBanner } from '../../discovery/r
 import { AgentError } from '../../errors/agent-error.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { probeOf } from '../../probes/component-probes.ts';
-import { valueAt } from '../../probes/json-fields.ts';
-import { query } from '../../probes/json-request.ts';
+import { query, valueAt } from '../../probes/json-request.ts';
 import { type ActionParams } from '../executor/action.ts';
 
 export type ClientCheck = Pick<

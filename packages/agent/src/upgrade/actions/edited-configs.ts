@@ -1,7 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { keyText } from '@hoodcloud/domain/config/config-key';
-import { type Journal, JournalFile } from '../../config-edits/change-journal.ts';
-import { type FileChange, isSameContent, revertedContent } from '../../config-edits/file-change.ts';
+import {
+  type FileChange,
+  isSameContent,
+  type Journal,
+  JournalFile,
+  revertedContent,
+} from '../../config-edits/change-journal.ts';
 import { ConfigDocument } from '../../config-edits/formats/config-document.ts';
 import { MAX_EDITED_BYTES, TOO_LARGE } from '../../config-edits/formats/config-limits.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';

@@ -1,8 +1,7 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
-import { LOCK_WAIT_MS, lockInstaller } from './stop-conditions.ts';
-import { waitOutStop } from './wait-out-stop.ts';
+import { LOCK_WAIT_MS, lockInstaller, waitOutStop } from './stop-conditions.ts';
 import { requireWantedChecksum } from './wanted-checksum.ts';
 
 /** Starts the node on the new artifact, unless somebody had stopped it. */

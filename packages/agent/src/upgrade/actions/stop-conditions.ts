@@ -1,3 +1,4 @@
+import { stopOverdueNote } from '@hoodcloud/domain/attempt/stop-timeout';
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import { requireFreeSpace } from '../../host/free-space.ts';
 import { HostError } from '../../host/host-error.ts';
@@ -84,4 +85,35 @@ export async function lockInstaller(
 
 async function isStopUnderWay({ inDoubt, runtime }: ActionParams): Promise<boolean> {
   return inDoubt && (await runtime.status()).held;
+}
+
+/** The control plane gives up on a command that is past its deadline and has reported no progress for a minute. */
+const REPORT_EVERY_MS = 20_000;
+
+/**
+ * Waits for a stop that has outlasted its timeout, however long it takes: a kill could corrupt a database that is
+ * being flushed. The control plane keeps an incident open for as long as this is the reported progress.
+ */
+export async function waitOutStop({ runtime, onProgress }: ActionParams): Promise<void> {
+  const report = (): void => onProgress(0, stopOverdueNote(runtime.serviceName()));
+  report();
+  const timer = setInterval(report, REPORT_EVERY_MS);
+  try {
+    await runtime.waitUntilGone(new AbortController().signal);
+  } finally {
+    clearInterval(timer);
+  }
+  onProgress(0, `${runtime.serviceName()} has stopped`);
+}
+
+/**
+ * Stops the node again before files are changed after a crash, because someone may have started it in the meantime.
+ * Without a crash, `stop_node` has just stopped it.
+ */
+export async function ensureStopped({ runtime, inDoubt, signal }: ActionParams): Promise<void> {
+  if (!inDoubt) return;
+  const { state, held } = await runtime.status();
+  if (state === 'stopped' && held) return;
+  await runtime.hold();
+  await runtime.stop(signal);
 }

@@ -1,8 +1,7 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { startAndWatch, startTimeoutMs } from './start-and-watch.ts';
-import { requireStopConditions } from './stop-conditions.ts';
-import { waitOutStop } from './wait-out-stop.ts';
+import { requireStopConditions, waitOutStop } from './stop-conditions.ts';
 
 /** Stops the node so that its files can be replaced, and keeps it stopped across a power loss. */
 export const stopNode: UpgradeAction = {

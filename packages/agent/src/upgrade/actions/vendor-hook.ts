@@ -2,12 +2,12 @@ import { dirname, join } from 'node:path';
 import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
-import { isDiskTrouble } from '../../host/disk-trouble.ts';
+import { isDiskTrouble } from '../../host/host-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
-import { ensureStopped } from './ensure-stopped.ts';
+import { ensureStopped } from './stop-conditions.ts';
 
 /**
  * Wraps a hook as an action. A `before_stop` hook runs while the node is up. An `after_install` hook and its undo run

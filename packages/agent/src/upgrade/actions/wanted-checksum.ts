@@ -1,6 +1,5 @@
 import { AgentError } from '../../errors/agent-error.ts';
-import { knownChecksum } from '../../runtime/contract/known-checksum.ts';
-import type { ArtifactHandle, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import { type ArtifactHandle, knownChecksum, type WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams } from '../executor/action.ts';
 
 type Known = Pick<ActionParams, 'artifact' | 'installedChecksum'>;

@@ -1,6 +1,6 @@
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { CONFIG_JOURNAL, editsToRevert, revertEdits, writeEdits } from './edited-configs.ts';
-import { ensureStopped } from './ensure-stopped.ts';
+import { ensureStopped } from './stop-conditions.ts';
 
 /**
  * Writes the configs that the control plane rendered, edits them by key, or restores them from an earlier attempt's
@@ -51,3 +51,16 @@ async function unwritten({ runtime, configFiles }: ActionParams): Promise<Action
   );
   return configFiles.filter((_, index) => !written[index]);
 }
+
+/** Makes the runtime read changed definitions. */
+export const reloadDaemon: UpgradeAction = {
+  name: 'reload_daemon',
+  timeoutMs: ({ budgets }) => budgets.reloadMs,
+  // safe to repeat
+  isAlreadyDone: async () => false,
+  leavesNothingInDoubt: () => true,
+  execute: ({ runtime, signal }) => runtime.reloadDaemon(signal),
+  // A reload here would read the new files, because they are restored later in the undo. The undo of stop_node reloads
+  // once everything is restored.
+  compensate: async () => undefined,
+};

@@ -6,8 +6,8 @@ import { AgentError } from '../../errors/agent-error.ts';
 import { actionsWith } from '../actions/action-list.ts';
 import { isConfigInPlace } from '../actions/edited-configs.ts';
 import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
+import type { Component } from '../executor/action.ts';
 import { wentAllTheWay } from '../executor/attempt-progress.ts';
-import type { Component } from '../executor/component.ts';
 import type { ExecutionOutcome, ExecutionProgress } from '../executor/executor.ts';
 import { type AttemptCommand, type PreparedSteps, recordedCommand } from '../record/attempt-command.ts';
 import {
@@ -21,11 +21,9 @@ import {
 } from '../record/attempt-record.ts';
 import { resultOf } from '../record/attempt-result.ts';
 import { recordedRequest } from '../record/upgrade-request.ts';
+import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
-import { beginAttempt } from './begin-attempt.ts';
-import { forgetOld } from './forget-old.ts';
-import { rebuildLostRecord } from './lost-record.ts';
-import { removePrepared, unmarkPrepared } from './prepared-backup.ts';
+import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
 

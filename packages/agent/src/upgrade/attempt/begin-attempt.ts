@@ -1,9 +1,16 @@
+import { fromJson } from '@bufbuild/protobuf';
+import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { AgentError } from '../../errors/agent-error.ts';
 import { ageMs } from '../../host/process-table.ts';
+import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
 import { isMeantToRun, type RuntimeAdapter, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
-import type { BeforeState } from '../executor/action.ts';
+import { undoableActions } from '../actions/action-list.ts';
+import { withCheckpoint } from '../actions/checkpoint-actions.ts';
+import type { BeforeState, Component } from '../executor/action.ts';
 import type { AttemptCommand } from '../record/attempt-command.ts';
-import { type AttemptRecord, newRecord } from '../record/attempt-record.ts';
+import { type AttemptRecord, goBackFromHere, newRecord } from '../record/attempt-record.ts';
+import { readPayload } from '../record/upgrade-request.ts';
+import { backupDirOf } from './attempt-run.ts';
 
 /**
  * Creates the record of a new attempt, with the service's current state. It is not saved yet.
@@ -50,4 +57,40 @@ async function isCrashing(status: RuntimeStatus, stableMs: number): Promise<bool
   if (restarts === 0 || !status.wantedRunning) return false;
   if (nodeProcess === null || pid === null || startedAt === null) return true;
   return (await ageMs(nodeProcess ?? { pid, startedAt })) < stableMs;
+}
+
+/**
+ * Rebuilds the record of an attempt that has a backup but whose record was quarantined as unreadable. Its progress is
+ * unknown, and starting over could back up a half-upgraded host, so it is undone with every step in doubt.
+ * @returns a record that can only be undone; null if the attempt never started on this host
+ */
+export async function rebuildLostRecord(
+  component: Component,
+  attemptId: string,
+  payload: AttemptRecord['payload'],
+  now: number,
+): Promise<AttemptRecord | null> {
+  const manifest = await readBackupManifest(backupDirOf(component, attemptId));
+  if (manifest === null) return null;
+  const request = readPayload(fromJson(UpgradePayloadSchema, payload));
+  const status = await component.runtime.status();
+  const attempt = { attemptId, binaryName: component.binaryName, payload, createdAtMs: now };
+  const record = newRecord(attempt, {
+    wantedRunning: isMeantToRun(status) || status.held, // held: the attempt stopped it
+    mainPid: null,
+    mainPidStartedAt: null,
+    installedChecksum: manifest.releaseChecksum ?? manifest.artifact?.content?.originalChecksum ?? null,
+    runningChecksum: null,
+  });
+  const why = 'the record of this attempt was unreadable, so everything was restored from its backup';
+  goBackFromHere(record, 'record_lost', why);
+  const actions = withCheckpoint(undoableActions(request.hooks), component, record, request);
+  record.progress.steps = actions.map(({ name }) => ({
+    name,
+    state: 'intended',
+    startedAtMs: now,
+    durationMs: 0,
+    errorMessage: null,
+  }));
+  return record;
 }

@@ -1,8 +1,7 @@
 import { DiskReserve } from '../../host/disk-reserve.ts';
-import { backupHomeOf } from '../../runtime/backup/backup-root.ts';
+import { backupHomeOf } from '../../runtime/backup/backup-manifest.ts';
 import { knownArtifact } from '../actions/wanted-checksum.ts';
-import type { ActionParams, UpgradeAction } from '../executor/action.ts';
-import type { Component } from '../executor/component.ts';
+import type { ActionParams, Component, UpgradeAction } from '../executor/action.ts';
 import { type AttemptRecord, openOperations } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
 

@@ -1,12 +1,19 @@
-import { basename } from 'node:path';
+import { randomUUID } from 'node:crypto';
+import { basename, join } from 'node:path';
 import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
-import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
-import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
+import { storeOf } from '../../checkpoint/saved-tree.ts';
+import { AgentError, describeError } from '../../errors/agent-error.ts';
+import { isWithin } from '../../host/resolve-links.ts';
+import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import { type CosmovisorLayout, queuedPlans } from '../../runtime/cosmovisor/layout.ts';
+import { readSettings } from '../../runtime/cosmovisor/settings.ts';
+import { type CosmovisorFork, cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { isConfigInPlace } from '../actions/edited-configs.ts';
-import type { ActionParams } from '../executor/action.ts';
+import { howItEnded } from '../actions/vendor-hook.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import type { AttemptCommand } from '../record/attempt-command.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
+import { isFolder } from '../record/backup-retention.ts';
 import type { UpgradeRequest } from '../record/upgrade-request.ts';
 
 /**
@@ -56,4 +63,75 @@ export async function needsStoppedNode(
     return true;
   const written = await Promise.all(configFiles.map((file) => isConfigInPlace(runtime, file)));
   return written.includes(false);
+}
+
+const STATUS_MS = 3_000;
+
+/** Whether a checkpoint has to lie in the directory that Cosmovisor copies, because that is a mount of its own. */
+export function copiesCheckpoints({ home }: CosmovisorLayout): boolean {
+  return isWithin(join(home, 'data'), storeOf(join(home, 'data'), ''));
+}
+
+/** What may go wrong at a fork because of how Cosmovisor is set up. None of it is a reason to leave the node unarmed. */
+export async function forkWarnings(runtime: RuntimeAdapter, signal: AbortSignal): Promise<string[]> {
+  const layout = (await cosmovisorOf(runtime))?.layout;
+  if (layout === undefined) return [];
+  const { nodeProcess, mainPid } = await runtime.status();
+  const { copiesData } = await readSettings(nodeProcess?.pid ?? mainPid);
+  const failure = nodeProcess && nodeProcess.pid !== mainPid && (await statusFailure(runtime, layout, signal));
+  const store = storeOf(join(layout.home, 'data'), '');
+  const isCopied = copiesData && copiesCheckpoints(layout) && (await isFolder(store));
+  return [
+    failure &&
+      `"status --home ${layout.home}" gives no height (it ${failure}). Cosmovisor 1.7 and later will not switch, copy the data or run a custom script, so the agent must be running at the height. Check "node" in config/client.toml`,
+    isCopied &&
+      `Cosmovisor will copy the earlier checkpoints in ${store} along with the data: delete them before the fork (see hoodcloud-agent checkpoints), or set UNSAFE_SKIP_BACKUP=true`,
+    await batchProblem(layout),
+  ].filter((warning) => typeof warning === 'string');
+}
+
+/** Cosmovisor reads stdout and stderr together as JSON, so any other line is a failure too. */
+async function statusFailure(
+  { hooks }: RuntimeAdapter,
+  { home }: CosmovisorLayout,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const call = {
+    name: `status-${randomUUID()}`,
+    command: ['{binary}', 'status', '--home', home],
+    timeoutMs: STATUS_MS,
+  };
+  try {
+    const end = await hooks.run(call, signal);
+    const hasHeight = end.code === 0 && /^\{.*"latest_block_height":\s*"\d+".*\}$/s.test(end.output.trim());
+    return hasHeight ? null : howItEnded(end, STATUS_MS);
+  } catch (error) {
+    return `could not be run: ${describeError(error).message}`;
+  }
+}
+
+async function batchProblem(layout: CosmovisorLayout): Promise<string | null> {
+  const plans = await queuedPlans(layout);
+  if (plans.length < 2) return null;
+  return `Cosmovisor has the plans ${plans.slice(0, 10).join(', ')} pending, and at every start the next one overwrites the one before. Move ${layout.home}/data/upgrade-info.json.batch away, and add its plans again once ${plans[0]} is applied`;
+}
+
+/** Refuses a stop after which Cosmovisor would lose a plan, and let the old binary run past its height. */
+export function keepingPlans(actions: readonly UpgradeAction[], layout: CosmovisorLayout): readonly UpgradeAction[] {
+  const refuse = async (): Promise<void> => {
+    const problem = await batchProblem(layout);
+    if (problem !== null) throw new AgentError('plans_pending', problem);
+  };
+  return actions.map((action) =>
+    action.name !== 'stop_node'
+      ? action
+      : {
+          ...action,
+          check: (params) => refuse().then(() => action.check?.(params) ?? {}),
+          precondition: async (params) => {
+            if (!params.inDoubt) await refuse();
+            await action.precondition?.(params);
+          },
+        },
+  );
 }

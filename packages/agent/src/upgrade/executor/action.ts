@@ -1,9 +1,30 @@
 import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
 import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
+import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import type { DriftReporting } from './drift-reporting.ts';
+
+/** A config that was edited on the host since the agent last wrote it, or that the agent never wrote. */
+export interface ConfigDrift {
+  readonly path: string;
+  /** The lines of the host's file that differ, e.g. `3-4, 10`; empty if unknown. */
+  readonly places: string;
+  /** Unified diff from the last written content to the current one; empty unless the chain allows reporting it. */
+  readonly diff: readonly string[];
+  /** The upgrade overwrote the edit. */
+  readonly overwritten: boolean;
+  /** No upgrade had written the file, so `places` and `diff` compare it with the new content. */
+  readonly firstWrite?: boolean;
+}
+
+/** How config drift is reported. */
+export interface DriftReporting {
+  readonly showDiff: boolean;
+  /** The content that the agent last wrote; null if no attempt record has it any more. */
+  readonly lastWritten: (path: string, checksum: string) => Promise<Uint8Array | null>;
+  readonly report: (drift: ConfigDrift) => void;
+}
 
 /** One primitive of an upgrade (spec "UpgradeAction Interface"): what happens; the adapter knows how. */
 export interface UpgradeAction {
@@ -143,4 +164,20 @@ export interface BeforeState {
 
 export function configPathsOf({ configFiles }: Pick<ActionParams, 'configFiles'>): string[] {
   return configFiles.map(({ path }) => path);
+}
+
+/** One component of the node as the agent's own configuration has it, with the adapter for its runtime. */
+export interface Component {
+  readonly binaryName: string;
+  readonly runtime: RuntimeAdapter;
+  /** Its backups are kept in `{dataDir}/.upgrade-backup`. */
+  readonly dataDir: string;
+  /** Absent where the agent upgrades itself. */
+  readonly checkpoints?: Checkpoints;
+  /** `backup_dir`, which takes the place of the data directory for backups. */
+  readonly backupHome?: string | undefined;
+  /** Absent where nothing reads the node, as in a local rollback. */
+  readonly probes?: ComponentProbes;
+  /** Compares its service with agent.yaml; absent where they cannot differ. */
+  readonly hostDifferences?: ActionParams['hostDifferences'];
 }

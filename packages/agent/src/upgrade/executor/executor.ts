@@ -1,8 +1,8 @@
 import { phaseOfStep, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { describeError } from '../../errors/agent-error.ts';
 import type { DiskReserve } from '../../host/disk-reserve.ts';
-import { isDiskFull, isDiskTrouble } from '../../host/disk-trouble.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
+import { isDiskFull, isDiskTrouble } from '../../host/host-error.ts';
 import type { ActionParams, UpgradeAction } from './action.ts';
 import {
   type AttemptFailure,

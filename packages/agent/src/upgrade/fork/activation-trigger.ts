@@ -1,5 +1,5 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
-import { isSamePlanName, type PlanFile } from '../../runtime/cosmovisor/plan-file.ts';
+import { isSamePlanName, type PlanFile } from '../../runtime/service/plan-file.ts';
 import { type HaltMessage, isBacked } from './halt-message.ts';
 import type { RecalledHeights } from './recalled-heights.ts';
 

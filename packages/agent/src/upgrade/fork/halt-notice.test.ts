@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { parsePlan, readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
+import { parsePlan, readPlanFile } from '../../runtime/service/plan-file.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import { findHaltMessage } from './halt-message.ts';
 import { haltNoticeReader } from './halt-notice.ts';
-import { rpcAddressIn } from './stored-height.ts';
+import { rpcAddressIn } from './recalled-heights.ts';
 
 let home: string;
 beforeEach(async () => {

@@ -1,9 +1,8 @@
 import { UNREPORTED_BLOCKS } from '@hoodcloud/domain/fork/fork-position';
-import { readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
-import type { Component } from '../executor/component.ts';
+import { readPlanFile } from '../../runtime/service/plan-file.ts';
+import type { Component } from '../executor/action.ts';
 import { type HaltMessage, isBacked, readHaltMessage } from './halt-message.ts';
-import { recallHeights } from './recalled-heights.ts';
-import { readStoredHeight } from './stored-height.ts';
+import { readStoredHeight, recallHeights } from './recalled-heights.ts';
 
 const SHORTEST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 30_000;

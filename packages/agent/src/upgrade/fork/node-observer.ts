@@ -1,8 +1,8 @@
 import { UNREPORTED_BLOCKS } from '@hoodcloud/domain/fork/fork-position';
 import { isAlive, type ProcessIdentity } from '../../host/process-table.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
-import { lastWriteBeside, type PlanFile, readPlanFile } from '../../runtime/cosmovisor/plan-file.ts';
-import type { Component } from '../executor/component.ts';
+import { lastWriteBeside, type PlanFile, readPlanFile } from '../../runtime/service/plan-file.ts';
+import type { Component } from '../executor/action.ts';
 import {
   type Activation,
   evaluateActivation,
@@ -11,8 +11,7 @@ import {
   type SeenPlan,
 } from './activation-trigger.ts';
 import { HaltLog } from './halt-notice.ts';
-import { recallHeights, rememberHeight } from './recalled-heights.ts';
-import { readStoredHeight } from './stored-height.ts';
+import { readStoredHeight, recallHeights, rememberHeight } from './recalled-heights.ts';
 
 const PROBE_MS = 10_000;
 /** The runtime and the RPC port are asked at most this often. */

@@ -1,7 +1,7 @@
 import { type FSWatcher, watch } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PLAN_DIRECTORIES, PLAN_FILE } from '../../runtime/cosmovisor/plan-file.ts';
+import { PLAN_DIRECTORIES, PLAN_FILE } from '../../runtime/service/plan-file.ts';
 
 /** Ends the pause between two polls when a node writes its plan file. Where it cannot watch, the polls alone remain. */
 export class PlanFileWatch {

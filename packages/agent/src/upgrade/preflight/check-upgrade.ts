@@ -4,10 +4,8 @@ import { describeError } from '../../errors/agent-error.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { actionsOfUpgrade, paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
-import { forkWarnings } from '../cosmovisor/cosmovisor-checks.ts';
-import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
-import type { ActionParams, Findings } from '../executor/action.ts';
-import type { Component } from '../executor/component.ts';
+import { forkWarnings, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
+import type { ActionParams, Component, Findings } from '../executor/action.ts';
 import { isFolder } from '../record/backup-retention.ts';
 import { readPayload } from '../record/upgrade-request.ts';
 

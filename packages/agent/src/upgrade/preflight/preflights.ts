@@ -9,7 +9,7 @@ import {
 import { describeError } from '../../errors/agent-error.ts';
 import { oneAtATime } from '../../host/timers.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
-import type { Component } from '../executor/component.ts';
+import type { Component } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
 import { readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { checkUpgrade } from './check-upgrade.ts';

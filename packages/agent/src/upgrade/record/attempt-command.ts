@@ -1,6 +1,6 @@
 import type { JsonValue } from '@bufbuild/protobuf';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
-import type { Component } from '../executor/component.ts';
+import type { Component } from '../executor/action.ts';
 import { type AttemptRecord, unknownAttempt } from './attempt-record.ts';
 import { recordedRequest, type UpgradeRequest } from './upgrade-request.ts';
 

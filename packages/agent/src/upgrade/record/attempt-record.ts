@@ -1,10 +1,10 @@
-import type { JsonValue } from '@bufbuild/protobuf';
+import { fromJson, type JsonValue } from '@bufbuild/protobuf';
+import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { AgentError } from '../../errors/agent-error.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
-import type { BeforeState } from '../executor/action.ts';
+import type { BeforeState, ConfigDrift } from '../executor/action.ts';
 import { type AttemptProgress, newProgress } from '../executor/attempt-progress.ts';
-import type { ConfigDrift } from '../executor/drift-reporting.ts';
 import type { ExecutionOutcome } from '../executor/executor.ts';
 
 /** The host's record of one attempt: a single file, replaced atomically. */
@@ -106,4 +106,21 @@ export function newRecord(
 ): AttemptRecord {
   const empty = { progress: newProgress(), outcome: null, operations: {}, logTail: [], confirmed: false };
   return { format: 1, ...attempt, before, ...empty };
+}
+
+/**
+ * The newest attempt that the agent started because the node had reached the fork at this height. An upgrade by command
+ * does not count, because it may have been requested before the height.
+ * @param records newest first
+ */
+export function earlierSwap(
+  records: readonly AttemptRecord[],
+  binaryName: string,
+  height: number,
+): AttemptRecord | undefined {
+  return records.find((record) => {
+    if (record.binaryName !== binaryName) return false;
+    const { activation } = fromJson(UpgradePayloadSchema, record.payload);
+    return activation !== undefined && Number(activation.height) === height;
+  });
 }

@@ -5,7 +5,7 @@ import { Operation, type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud
 import { requiredCapabilities } from '@hoodcloud/contracts/wire/required-capabilities';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { revertedContent } from '../../config-edits/file-change.ts';
+import { revertedContent } from '../../config-edits/change-journal.ts';
 import { ConfigDocument } from '../../config-edits/formats/config-document.ts';
 import { readConfigEdits } from './read-config-edits.ts';
 

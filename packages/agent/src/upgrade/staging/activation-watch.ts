@@ -3,7 +3,7 @@ import { isPermanentError } from '@hoodcloud/domain/attempt/failure-class';
 import { type Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
 import { pause, untilTick } from '../../host/timers.ts';
-import { type Component } from '../executor/component.ts';
+import { type Component } from '../executor/action.ts';
 import { type Activation, evaluateActivation, type NodeSight } from '../fork/activation-trigger.ts';
 import { NodeObserver } from '../fork/node-observer.ts';
 import { PlanFileWatch } from '../fork/plan-file-watch.ts';

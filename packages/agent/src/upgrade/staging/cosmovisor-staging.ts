@@ -1,8 +1,7 @@
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import { downloadName } from '../../runtime/kinds/single-file.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
-import { forkWarnings } from '../cosmovisor/cosmovisor-checks.ts';
-import { needsStoppedNode } from '../cosmovisor/cosmovisor-fork.ts';
+import { forkWarnings, needsStoppedNode } from '../cosmovisor/cosmovisor-fork.ts';
 import type { ExecutionParams } from '../executor/executor.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { UpgradeRequest } from '../record/upgrade-request.ts';

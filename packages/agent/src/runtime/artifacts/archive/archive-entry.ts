@@ -1,3 +1,6 @@
+import { AgentError, errnoOf } from '../../../errors/agent-error.ts';
+import { RuntimeError } from '../../contract/runtime-adapter.ts';
+
 /** An archive on the disk. */
 export interface ArchiveToRead {
   readonly path: string;
@@ -24,3 +27,56 @@ export interface ArchiveEntry {
 
 /** Called for one entry at a time, in the archive's order. */
 export type EntryVisitor = (entry: ArchiveEntry) => Promise<void>;
+
+/** The error for a rejected archive; `why` names the problem and the fix. */
+export function archiveRefused(url: string, why: string, cause?: unknown): RuntimeError {
+  return new RuntimeError('archive_refused', `${url} is refused: ${why}`, cause === undefined ? undefined : { cause });
+}
+
+/** Translates the archive libraries' errors for operators. Agent errors and disk errors pass through. */
+export function explainArchiveError(error: unknown, url: string, signal: AbortSignal): unknown {
+  if (signal.aborted || error instanceof AgentError || !(error instanceof Error) || errnoOf(error) !== null)
+    return error;
+  const [, path] = /^(?:invalid relative path|absolute path): (.*)$/s.exec(error.message) ?? [];
+  if (path !== undefined) return archiveRefused(url, `"${path}" points outside the archive`, error);
+  if (/error code 6$/.test(error.message)) {
+    return archiveRefused(
+      url,
+      'its xz options are not supported: install the package xz-utils, or pack it with `xz --check=crc64` and no filter',
+      error,
+    );
+  }
+  if (/error code 4$/.test(error.message)) {
+    return archiveRefused(
+      url,
+      'its xz dictionary exceeds 64 MiB, the limit without the xz program: install the package xz-utils',
+      error,
+    );
+  }
+  if (/memory usage limit|too much memory/i.test(error.message)) {
+    return archiveRefused(url, 'its dictionary exceeds the limit of 1 GiB: pack it with a smaller one', error);
+  }
+  return archiveRefused(url, `it can't be read (${error.message}): the archive is damaged or in another format`, error);
+}
+
+/** The error for an archive without the manifest's member. It lists some of the files that the archive has. */
+export function memberMissing(url: string, member: string, files: readonly string[]): RuntimeError {
+  const known = files.length === 0 ? 'it contains no files' : `it contains ${files.slice(0, 8).join(', ')}`;
+  return new RuntimeError(
+    'member_missing',
+    `${url} has no file "${member}": ${known}; correct "member" in the manifest`,
+  );
+}
+
+/** An entry's name as manifests write it, without the "./" that `tar -C dir .` adds, or a trailing "/". */
+export function entryName(path: string): string {
+  return path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/');
+}
+
+/** An archive with such a path is probably malicious, so it is refused even if that entry is not needed. */
+export function leavesFolder(path: string): boolean {
+  return path.startsWith('/') || /^[A-Za-z]:/.test(path) || path.split(/[/\\]/).includes('..');
+}

@@ -1,5 +1,4 @@
-import type { ArchiveEntry } from './archive-entry.ts';
-import { archiveRefused } from './archive-refusal.ts';
+import { type ArchiveEntry, archiveRefused } from './archive-entry.ts';
 
 const MAX_ENTRIES = 50_000;
 const MAX_NAME_LENGTH = 1024;

@@ -6,7 +6,7 @@ import type { ReadableStream } from 'node:stream/web';
 import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import { errnoOf } from '../../../errors/agent-error.ts';
-import { plainEnvironment } from '../../../host/program-call.ts';
+import { plainEnvironment } from '../../../host/run-command.ts';
 import type { Compression } from './archive-format.ts';
 
 type Chunks = AsyncGenerator<Uint8Array>;

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import { writeWhole } from '../../../host/write-whole.ts';
-import type { ArchiveEntry, ArchiveToRead } from './archive-entry.ts';
-import { archiveRefused } from './archive-refusal.ts';
+import { writeWhole } from '../../../host/part-file.ts';
+import { type ArchiveEntry, type ArchiveToRead, archiveRefused } from './archive-entry.ts';
 
 /** @throws RuntimeError `archive_refused` unless the entry is a regular file */
 export function requireRegularFile(url: string, { name, type, description }: ArchiveEntry): void {

@@ -1,8 +1,7 @@
 import type { FileAttributes } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { partBeside, writePartFile } from '../../../host/part-file.ts';
-import type { EntryVisitor } from './archive-entry.ts';
-import { archiveRefused, memberMissing } from './archive-refusal.ts';
+import { archiveRefused, type EntryVisitor, memberMissing } from './archive-entry.ts';
 import { readMember, requireRegularFile } from './member-file.ts';
 import { walkArchive } from './walk-archive.ts';
 

@@ -5,9 +5,8 @@ import { requireFreeSpace } from '../../../host/free-space.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { ancestorsOf } from '../../../host/resolve-links.ts';
 import type { TreeEntry } from '../../tree/tree-entry.ts';
-import type { ArchiveEntry, ArchiveToRead } from './archive-entry.ts';
+import { type ArchiveEntry, type ArchiveToRead, archiveRefused, entryName, leavesFolder } from './archive-entry.ts';
 import { ArchiveLimits } from './archive-limits.ts';
-import { archiveRefused, entryName, leavesFolder } from './archive-refusal.ts';
 import { readMember, requireRegularFile } from './member-file.ts';
 import { walkArchive } from './walk-archive.ts';
 

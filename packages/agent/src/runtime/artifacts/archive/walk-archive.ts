@@ -1,6 +1,5 @@
-import type { ArchiveToRead, EntryVisitor } from './archive-entry.ts';
+import { type ArchiveToRead, type EntryVisitor, explainArchiveError } from './archive-entry.ts';
 import { archiveFormat } from './archive-format.ts';
-import { explainArchiveError } from './archive-refusal.ts';
 import { decompress, outputOf } from './decompress.ts';
 import { walkTar } from './walk-tar.ts';
 import { walkZip } from './walk-zip.ts';

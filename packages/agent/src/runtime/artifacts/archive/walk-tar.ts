@@ -1,9 +1,15 @@
 import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import type { ReadEntry } from 'tar';
-import type { ArchiveEntry, ArchiveToRead, EntryVisitor } from './archive-entry.ts';
+import {
+  type ArchiveEntry,
+  type ArchiveToRead,
+  archiveRefused,
+  type EntryVisitor,
+  entryName,
+  leavesFolder,
+} from './archive-entry.ts';
 import { ArchiveLimits } from './archive-limits.ts';
-import { archiveRefused, entryName, leavesFolder } from './archive-refusal.ts';
 
 const TYPES: Readonly<Record<string, ArchiveEntry['type']>> = {
   File: 'file',

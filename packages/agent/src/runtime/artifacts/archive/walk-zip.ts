@@ -1,8 +1,13 @@
 import { text } from 'node:stream/consumers';
 import type { Entry, ZipFile } from 'yauzl';
-import type { ArchiveEntry, ArchiveToRead, EntryVisitor } from './archive-entry.ts';
+import {
+  type ArchiveEntry,
+  type ArchiveToRead,
+  archiveRefused,
+  type EntryVisitor,
+  entryName,
+} from './archive-entry.ts';
 import { ArchiveLimits } from './archive-limits.ts';
-import { archiveRefused, entryName } from './archive-refusal.ts';
 
 const STORED = 0;
 const DEFLATED = 8;

@@ -7,12 +7,10 @@ import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { AgentError } from '../../../errors/agent-error.ts';
 import type { FileAttributes } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
-import { partBeside, writePartFile } from '../../../host/part-file.ts';
-import { writeWhole } from '../../../host/write-whole.ts';
+import { partBeside, writePartFile, writeWhole } from '../../../host/part-file.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry } from './download-backoff.ts';
 import type { DownloadAnswer, DownloadPolicy } from './download-policy.ts';
-import { openDownload, RangeRefused } from './download-request.ts';
+import { type Backoff, DEFAULT_BACKOFF, openDownload, RangeRefused, waitBeforeTry } from './download-request.ts';
 
 export interface Download extends DownloadPolicy {
   readonly url: string;

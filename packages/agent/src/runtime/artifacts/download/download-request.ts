@@ -1,12 +1,14 @@
-import type { IncomingMessage } from 'node:http';
-import type { DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
+import { type IncomingMessage } from 'node:http';
+import { type DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
 import { ProxyRefusedError, startRequest } from '@hoodcloud/contracts/network/proxied-request';
 import { ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/failure-class';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { assetHeaders, rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
+import { pause } from '../../../host/timers.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type DownloadAnswer, type DownloadPolicy, findCredential } from './download-policy.ts';
 
@@ -176,4 +178,29 @@ function badCertificate(url: URL, cause: Error): RuntimeError {
 
 function refused(message: string): RuntimeError {
   return new RuntimeError('download_refused', maskUrls(message));
+}
+
+/** In milliseconds. Only tries that received no new bytes count. The delay doubles up to the cap, with jitter. */
+export interface Backoff {
+  readonly firstMs: number;
+  readonly capMs: number;
+  readonly fruitlessTries: number;
+}
+
+export const DEFAULT_BACKOFF: Backoff = { firstMs: 500, capMs: 30_000, fruitlessTries: 8 };
+
+/**
+ * Waits before the next try, with capped exponential backoff and jitter in the upper half. A longer Retry-After from
+ * the server takes precedence.
+ * @returns false if the signal aborted the wait
+ */
+export async function waitBeforeTry(
+  fruitless: number,
+  { capMs, firstMs }: Backoff,
+  error: Error,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const own = backoffMs({ firstMs, capMs, jitter: 0.5 }, fruitless - 1, Math.random());
+  const asked = error instanceof DownloadRefused ? (error.retryAfterMs ?? 0) : 0;
+  return pause(Math.max(own, asked), signal);
 }

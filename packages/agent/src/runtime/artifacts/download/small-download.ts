@@ -2,9 +2,8 @@ import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { AgentError } from '../../../errors/agent-error.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry } from './download-backoff.ts';
 import type { DownloadPolicy } from './download-policy.ts';
-import { openDownload } from './download-request.ts';
+import { type Backoff, DEFAULT_BACKOFF, openDownload, waitBeforeTry } from './download-request.ts';
 
 const MAX_BYTES = 1024 * 1024;
 

@@ -1,7 +1,9 @@
-import { writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { errnoOf } from '../../../errors/agent-error.ts';
-import { type Called, callProgram } from '../../../host/program-call.ts';
+import { explainingHostErrors } from '../../../host/host-error.ts';
+import { type Called, callProgram } from '../../../host/run-command.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 
 /** What one signature is worth. `signer` is the primary key's fingerprint, also when a subkey signed. */
@@ -79,4 +81,16 @@ function readVerdict({ code, stdout, stderr }: Called): Verdict {
     kind: 'refused',
     why: `${key === undefined ? 'a signature' : `the signature by ${key}`} can't be checked (${detail})`,
   };
+}
+
+/** Runs `work` with a private, empty directory for small files, and removes it afterwards. */
+export function withScratchDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
+  return explainingHostErrors(`check a signature in ${tmpdir()}`, async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'hoodcloud-signature-'));
+    try {
+      return await work(directory);
+    } finally {
+      await rm(directory, { recursive: true, force: true });
+    }
+  });
 }

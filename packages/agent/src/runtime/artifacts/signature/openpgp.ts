@@ -2,9 +2,8 @@ import { createHash } from 'node:crypto';
 import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { dearmor, type KeyPackets, PACKET_TAGS, readPackets } from '@hoodcloud/domain/release/openpgp/openpgp-packets';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type Verdict, verifyWithGpgv } from './gpgv.ts';
+import { type Verdict, verifyWithGpgv, withScratchDirectory } from './gpgv.ts';
 import type { SigningKey } from './public-key.ts';
-import { withScratchDirectory } from './scratch-directory.ts';
 
 /** Each signature costs one pass over the file. Bitcoin Core's lists have about twenty. */
 const MAX_SIGNATURES = 100;

@@ -4,8 +4,8 @@ import { decodeText } from '@hoodcloud/contracts/common/decode-text';
 import { whyNotListed } from '@hoodcloud/domain/release/import/checksum-list';
 import { splitClearSigned } from '@hoodcloud/domain/release/openpgp/clear-signed';
 import type { SignatureSource } from '../../contract/runtime-adapter.ts';
+import { withScratchDirectory } from './gpgv.ts';
 import { invalidSignature, requireValidSignature, type Signature, type SignatureDemand } from './require-signature.ts';
-import { withScratchDirectory } from './scratch-directory.ts';
 
 interface ChecksumList {
   readonly url: string;

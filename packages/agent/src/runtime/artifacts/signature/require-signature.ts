@@ -1,10 +1,18 @@
+import { createHash, createVerify } from 'node:crypto';
 import { decodeText } from '@hoodcloud/contracts/common/decode-text';
+import { whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
+import { feedFile } from '../../../host/file-hash.ts';
+import { parseJson } from '../../../host/record-file.ts';
 import { RuntimeError, type SignatureSource } from '../../contract/runtime-adapter.ts';
-import { whyNotCosigned } from './cosign-bundle.ts';
-import { whyFileNotMinisigned } from './minisign.ts';
 import { openPgpKeys, whyNotOpenPgpSigned } from './openpgp.ts';
 import { readHostKey, readPublicKey, type SigningKey } from './public-key.ts';
+
+/** The two forms of `cosign sign-blob --key … --bundle`: the older one, and the Sigstore bundle of today. */
+interface CosignBundle {
+  readonly base64Signature?: unknown;
+  readonly messageSignature?: { readonly signature?: unknown };
+}
 
 export interface Signature {
   readonly format: SignatureSource['format'];
@@ -90,4 +98,46 @@ export function invalidSignature(url: string, { by }: SignatureDemand, why: stri
 
 function missing(message: string): RuntimeError {
   return new RuntimeError('signature_missing', message);
+}
+
+/**
+ * Checks a `.minisig` against a file of any size.
+ * @returns the reason that the signature is invalid; null if it is valid
+ */
+async function whyFileNotMinisigned(
+  path: string,
+  signatureText: string,
+  keys: readonly SigningKey[],
+): Promise<string | null> {
+  const minisign = keys.filter((key) => key.kind === 'minisign');
+  return whyNotMinisigned(() => blake2b(path), signatureText, minisign);
+}
+
+async function blake2b(path: string): Promise<Buffer> {
+  const hash = createHash('blake2b512');
+  await feedFile(path, hash);
+  return hash.digest();
+}
+
+/**
+ * Verifies a cosign bundle with the public key alone. It uses no transparency log or certificate, so a host needs to
+ * reach only its release server.
+ * @returns the reason that the signature is invalid; null if it is valid
+ */
+async function whyNotCosigned(path: string, bundleText: string, keys: readonly SigningKey[]): Promise<string | null> {
+  const signature = signatureOf(bundleText);
+  if (signature === null) return 'its signature is not a cosign bundle signed with a key';
+  for (const trusted of keys) {
+    if (trusted.kind !== 'cosign') continue;
+    const verifier = createVerify('SHA256');
+    await feedFile(path, verifier);
+    if (verifier.verify(trusted.key, signature)) return null;
+  }
+  return 'its cosign bundle was not signed by a trusted key, or belongs to another file';
+}
+
+function signatureOf(bundleText: string): Buffer | null {
+  const bundle = parseJson<CosignBundle>(bundleText);
+  const encoded = bundle?.messageSignature?.signature ?? bundle?.base64Signature;
+  return typeof encoded === 'string' && encoded !== '' ? Buffer.from(encoded, 'base64') : null;
 }

@@ -1,4 +1,6 @@
-import { stat, utimes } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { access, stat, utimes } from 'node:fs/promises';
+import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
 import { readBackupManifest } from '../../backup/backup-manifest.ts';
 import type { DockerApi } from '../api/docker-api.ts';
 import type { KeptBackup } from './container-backup.ts';
@@ -29,4 +31,20 @@ export async function completeBackup(engine: DockerApi, kept: KeptBackup, signal
     // retention orders the backups by this time
     if ((await stat(dir)).mtimeMs !== before.mtimeMs) await utimes(dir, before.atimeMs / 1000, before.mtimeMs / 1000);
   }
+}
+
+/** A container's directories, layers and settings take about 200 KB and 50 inodes. */
+const CONTAINER = { bytes: 1 << 20, inodes: 100 };
+
+/** Reserves room for Docker to create a container. An agent that may not write to Docker's directory cannot. */
+export async function reserveContainer(reserve: ReserveBuilder, engine: DockerApi, signal: AbortSignal): Promise<void> {
+  const info: { DockerRootDir?: string } = await engine.call("read Docker's settings", signal, (docker) =>
+    docker.info(),
+  );
+  const root = info.DockerRootDir ?? '';
+  const mayWrite = await access(root, constants.W_OK).then(
+    () => true,
+    () => false,
+  );
+  if (mayWrite) await reserve.ballast(root, CONTAINER.bytes, CONTAINER.inodes);
 }

@@ -1,7 +1,6 @@
 import { describeError } from '../../../errors/agent-error.ts';
 import type { DockerApi } from '../api/docker-api.ts';
-import { removeContainer } from '../service/container-removal.ts';
-import { type Instances, madeFor, nameOf } from '../service/instances.ts';
+import { type Instances, madeFor, nameOf, removeContainer } from '../service/instances.ts';
 import { completeBackup } from './complete-backup.ts';
 import { type KeptBackup, keptBackups } from './container-backup.ts';
 

@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import { syncFolder } from '../../../host/atomic-file.ts';
 import { writeJson } from '../../../host/record-file.ts';
 import { readBackupFile } from '../../backup/backup-manifest.ts';
-import { isKeyFile } from '../../tree/protected-files.ts';
+import { isKeyFile } from '../../tree/tree-entry.ts';
 import { CHANGE, ContainerFiles, type LayerChange } from '../api/container-files.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { isTempOrLog, TEMP_AND_LOG, WRITABLE_LAYER_LIMIT } from '../clone/clone-refusals.ts';

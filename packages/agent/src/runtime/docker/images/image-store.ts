@@ -9,9 +9,8 @@ import type { ContainerView, ImageView, ManagedContainer } from '../api/docker-a
 import { parsePinned, pinnedReference, registryOf, requirePinned, withoutTag } from '../api/image-reference.ts';
 import { readableBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
-import type { ImageHistory } from './image-history.ts';
 import { DEFAULT_PULL_BACKOFF, type PullBackoff, pullImage } from './image-pull.ts';
-import { PullRecord } from './pull-record.ts';
+import { type ImageHistory, PullRecord } from './image-records.ts';
 import { credentialsFor } from './registry-credentials.ts';
 
 export interface ImageStoreSettings extends ManagedContainer {

@@ -8,8 +8,7 @@ import type { ContainerFiles } from '../api/container-files.ts';
 import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
 import { NOT_RUN, runContainer } from '../api/run-container.ts';
 import { cloneOf } from '../clone/container-clone.ts';
-import { removeContainer } from '../service/container-removal.ts';
-import { TRIAL_LABEL } from '../service/instances.ts';
+import { removeContainer, TRIAL_LABEL } from '../service/instances.ts';
 import { looksLikeWrapper } from './image-change.ts';
 
 /** Docker's init exits with 1 when the kernel refuses the binary: its loader is missing, or it is for another CPU. */

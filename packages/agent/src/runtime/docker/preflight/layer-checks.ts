@@ -1,8 +1,7 @@
 import { posix } from 'node:path';
 import { isClientKeyName, keyFileKind } from '@hoodcloud/domain/node/key-files';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { isKeyFile } from '../../tree/protected-files.ts';
-import { someOf } from '../../tree/tree-entry.ts';
+import { isKeyFile, someOf } from '../../tree/tree-entry.ts';
 import { ContainerFiles } from '../api/container-files.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import type { ContainerBackup } from '../backup/container-backup.ts';

@@ -5,7 +5,7 @@ import { ContainerFiles } from '../api/container-files.ts';
 import type { ContainerView, ImageView, ManagedContainer } from '../api/docker-api.ts';
 import { type ContainerBackup, keptBackups } from '../backup/container-backup.ts';
 import { refusalsOnHost } from '../clone/refusals-on-host.ts';
-import type { ImageHistory } from '../images/image-history.ts';
+import type { ImageHistory } from '../images/image-records.ts';
 import { isRollback } from '../images/node-images.ts';
 import type { ContainerSwap } from '../swap/container-swap.ts';
 import { commandWith } from './image-change.ts';

@@ -3,9 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { containerInspect } from '../../../testing/docker/test-inspect.ts';
-import type { ContainerEvent } from '../api/container-events.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
-import { ExitRecord, hasCrashed } from './container-exit.ts';
+import { type ContainerEvent, ExitRecord, hasCrashed } from './container-exit.ts';
 
 const DIED: ContainerEvent = { action: 'die', signal: null };
 const signalled = (signal: number): ContainerEvent[] => [{ action: 'kill', signal }, DIED];

@@ -4,20 +4,18 @@ import { isSameProcess, type ProcessIdentity, readProcess, stillAlive } from '..
 import { endedOrAborted } from '../../../host/timers.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../../contract/runtime-adapter.ts';
 import { errorLine, startFailed } from '../../service/error-line.ts';
-import { eventsOfRun } from '../api/container-events.ts';
-import { containerLog } from '../api/container-log.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { DockerError, nullOnStatus } from '../api/docker-error.ts';
 import { parsePinned, withoutTag } from '../api/image-reference.ts';
-import type { ExitRecord } from './container-exit.ts';
+import { containerLog } from '../api/run-container.ts';
+import { type ExitRecord, eventsOfRun } from './container-exit.ts';
 import type { ContainerHold } from './container-hold.ts';
-import { containerState, healthCheckOf } from './container-state.ts';
+import { containerState, healthCheckOf, stopOverrun } from './container-state.ts';
 import type { Instances } from './instances.ts';
 import { isNo, policyOf, setRestartPolicy } from './restart-policy.ts';
 import type { ServiceRecord, ServiceRecordFile } from './service-record.ts';
 import { clearStaleNeighbours } from './stale-neighbour.ts';
 import { watchStart } from './start-watch.ts';
-import { stopOverrun } from './stop-overrun.ts';
 
 const POLL_MS = 50;
 const LOG_LINES = 200;

@@ -1,5 +1,6 @@
-import type { RuntimeStatus } from '../../contract/runtime-adapter.ts';
+import { RuntimeError, type RuntimeStatus } from '../../contract/runtime-adapter.ts';
 import type { ContainerView } from '../api/docker-api.ts';
+import { nameOf } from './instances.ts';
 
 type Ended = Pick<ContainerView['State'], 'ExitCode' | 'OOMKilled' | 'Error'>;
 
@@ -32,4 +33,17 @@ export function describeEnd({ ExitCode, OOMKilled, Error: why }: Ended): string 
   if (OOMKilled) return 'it was killed because its memory limit was reached';
   const signal = ExitCode - 128;
   return ExitCode > 128 && signal <= 64 ? `it was killed by signal ${signal}` : `it exited with code ${ExitCode}`;
+}
+
+/** The error for a container that is still running at the end of the stop timeout, with what the operator can do. */
+export function stopOverrun(view: ContainerView, cause: unknown): RuntimeError {
+  const name = nameOf(view);
+  const signal = String(view.Config.StopSignal || 'SIGTERM');
+  const message = [
+    `${name} has not stopped within its timeout and is not killed.`,
+    `If "docker logs ${name}" shows it shutting down, wait, and raise budgets.stop_seconds.`,
+    `Otherwise its PID 1 (${String(view.Path)}) ignores ${signal}: find the node's process with "docker top ${name}" and stop it with kill.`,
+    'Before you retry, make the entrypoint exec the node, or set the stop signal that the node handles.',
+  ];
+  return new RuntimeError('stop_overrun', message.join(' '), { cause });
 }

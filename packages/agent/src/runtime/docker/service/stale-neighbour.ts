@@ -1,4 +1,4 @@
-import { callProgram } from '../../../host/program-call.ts';
+import { callProgram } from '../../../host/run-command.ts';
 import { shortId } from '../api/container-inspect.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { type FileChange, isSameContent, revertedContent } from '../../../config-edits/file-change.ts';
+import { type FileChange, isSameContent, revertedContent } from '../../../config-edits/change-journal.ts';
 import { describeError } from '../../../errors/agent-error.ts';
 import { attributesOf, followLinks, removeDurably, replaceFile } from '../../../host/atomic-file.ts';
 import { HostError } from '../../../host/host-error.ts';

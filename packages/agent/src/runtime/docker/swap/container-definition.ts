@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Journal, JournalFile } from '../../../config-edits/change-journal.ts';
+import { type FileChange, type Journal, JournalFile } from '../../../config-edits/change-journal.ts';
 import { type ConfigPreview, previewOf } from '../../../config-edits/config-preview.ts';
-import type { FileChange } from '../../../config-edits/file-change.ts';
 import type { DefinedArtifact, ServiceDefinition } from '../../contract/service-definition.ts';
 import { wordsOf } from '../api/command-line.ts';
 import type { ContainerView, ManagedContainer } from '../api/docker-api.ts';

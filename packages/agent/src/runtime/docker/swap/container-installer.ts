@@ -3,7 +3,7 @@ import type { DockerApi } from '../api/docker-api.ts';
 import { type KeptBackup, readableBackup, withArgs } from '../backup/container-backup.ts';
 import { carryLayer, lacksLayer } from '../backup/saved-layer.ts';
 import { hasLostNetwork } from '../backup/saved-networks.ts';
-import type { ImageHistory } from '../images/image-history.ts';
+import type { ImageHistory } from '../images/image-records.ts';
 import type { ContainerService } from '../service/container-service.ts';
 import { attemptOf } from '../service/instances.ts';
 import { isNo, policyOf } from '../service/restart-policy.ts';

@@ -11,7 +11,6 @@ import { carryLayer, restoreLayer, savedLayerHasFiles, saveLatestLayer, saveLaye
 import { restoreNetworks } from '../backup/saved-networks.ts';
 import { type ContainerClone, cloneOf, createClone } from '../clone/container-clone.ts';
 import { isSameComposeService } from '../clone/same-node.ts';
-import { removeContainer, settledContainer } from '../service/container-removal.ts';
 import { neverRan } from '../service/container-state.ts';
 import {
   ATTEMPT_LABEL,
@@ -21,7 +20,9 @@ import {
   madeFor,
   nameOf,
   PLACEHOLDER_LABEL,
+  removeContainer,
   SERVICE_LABEL,
+  settledContainer,
 } from '../service/instances.ts';
 import { isNo, policyOf } from '../service/restart-policy.ts';
 

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { plainEnvironment } from '../../../host/program-call.ts';
+import { plainEnvironment } from '../../../host/run-command.ts';
 import { type LockWait, RuntimeError } from '../../contract/runtime-adapter.ts';
 
 const POLL_MS = 500;

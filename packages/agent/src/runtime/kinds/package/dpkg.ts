@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errnoOf } from '../../../errors/agent-error.ts';
-import { callProgram } from '../../../host/program-call.ts';
-import { runCommand } from '../../../host/run-command.ts';
+import { callProgram, runCommand } from '../../../host/run-command.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DpkgLock } from './dpkg-lock.ts';
 

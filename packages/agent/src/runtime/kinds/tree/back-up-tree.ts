@@ -6,13 +6,20 @@ import { requireReplaceable } from '../../../host/replaceable.ts';
 import { ancestorsOf, isWithin } from '../../../host/resolve-links.ts';
 import { makePrivately, ownersOf, takeOwnership } from '../../backup/private-copies.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
+import { PLAN_FILE } from '../../service/plan-file.ts';
 import { copyTree, firstDamaged, syncTree } from '../../tree/copy-tree.ts';
 import { type InstalledRelease, identifyRelease, inventoryPath, rootOf } from '../../tree/inventory.ts';
 import { ownFiles } from '../../tree/own-files.ts';
-import { isProtected } from '../../tree/protected-files.ts';
 import { isNested, type StagedTree } from '../../tree/staged-release.ts';
-import { contentOf, entryOnDisk, isCode, lstatIfThere, someOf, type TreeEntry } from '../../tree/tree-entry.ts';
+import {
+  contentOf,
+  entryOnDisk,
+  isCode,
+  isProtected,
+  lstatIfThere,
+  someOf,
+  type TreeEntry,
+} from '../../tree/tree-entry.ts';
 import { copiesOf, type TreeBackup, writeReleaseBackup } from '../release-backup.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 import { isReplaceable } from './destination.ts';

@@ -1,18 +1,15 @@
 import { readlink, rm } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { ReserveBuilder } from '../../../host/disk-reserve.ts';
-import { isDiskFull } from '../../../host/disk-trouble.ts';
-import { explainingHostErrors } from '../../../host/host-error.ts';
+import { explainingHostErrors, isDiskFull } from '../../../host/host-error.ts';
 import { resolveLinks } from '../../../host/resolve-links.ts';
 import { damagedBackup } from '../../backup/backup-manifest.ts';
 import { type ArtifactHandle, type ReservedAttempt, RuntimeError } from '../../contract/runtime-adapter.ts';
-import { findLayout } from '../../cosmovisor/layout.ts';
-import { PLAN_FILE } from '../../cosmovisor/plan-file.ts';
-import { planRecordToCarry, writePlanRecord } from '../../cosmovisor/plan-record.ts';
+import { findLayout, planRecordToCarry, writePlanRecord } from '../../cosmovisor/layout.ts';
 import { pointLink, removeIfEmpty } from '../../release/release-switch.ts';
+import { PLAN_FILE } from '../../service/plan-file.ts';
 import { displace, shareLiveFiles, unshareLiveFiles } from '../../tree/live-files.ts';
 import { moveOwnFiles, ownFiles } from '../../tree/own-files.ts';
-import { isKeyFile, isProtected } from '../../tree/protected-files.ts';
 import { prefixOf } from '../../tree/shared-directory.ts';
 import {
   isSwitchStarted,
@@ -23,11 +20,18 @@ import {
   stagingPaths,
 } from '../../tree/staged-release.ts';
 import { switchTree } from '../../tree/switch-tree.ts';
-import { contentOf, entryOnDisk, isCode, lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
+import {
+  contentOf,
+  entryOnDisk,
+  isCode,
+  isKeyFile,
+  isProtected,
+  lstatIfThere,
+  type TreeEntry,
+} from '../../tree/tree-entry.ts';
 import { readReleaseBackup, type TreeBackup } from '../release-backup.ts';
 import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
-import { libraryDirsOf } from '../trial-run.ts';
-import { requireStaged, verifyStaged } from '../verify-staged.ts';
+import { libraryDirsOf, requireStaged, verifyStaged } from '../trial-run.ts';
 import { backUpTree, planSwitch } from './back-up-tree.ts';
 import { reservedTree, reserveTree } from './reserve-tree.ts';
 import { stageBackup } from './stage-backup.ts';

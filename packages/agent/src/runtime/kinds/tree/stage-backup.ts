@@ -3,7 +3,6 @@ import { resolveLinks } from '../../../host/resolve-links.ts';
 import { damagedBackup } from '../../backup/backup-manifest.ts';
 import { ownersOf, returnOwnership } from '../../backup/private-copies.ts';
 import { copyTree, firstDamaged, syncTree } from '../../tree/copy-tree.ts';
-import { markData } from '../../tree/protected-files.ts';
 import {
   makeStaging,
   removeStaging,
@@ -12,7 +11,7 @@ import {
   stagingPaths,
   writeStaged,
 } from '../../tree/staged-release.ts';
-import { lstatIfThere } from '../../tree/tree-entry.ts';
+import { lstatIfThere, markData } from '../../tree/tree-entry.ts';
 import { copiesOf, type TreeBackup } from '../release-backup.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 import { type Destination, stagingPlace } from './destination.ts';

@@ -1,14 +1,12 @@
 import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isWithin } from '../../../host/resolve-links.ts';
-import type { ArchiveToRead } from '../../artifacts/archive/archive-entry.ts';
-import { archiveRefused, memberMissing } from '../../artifacts/archive/archive-refusal.ts';
+import { type ArchiveToRead, archiveRefused, memberMissing } from '../../artifacts/archive/archive-entry.ts';
 import { unpackTree } from '../../artifacts/archive/unpack-tree.ts';
 import { RuntimeError, type WantedArtifact } from '../../contract/runtime-adapter.ts';
 import { inventoryPath } from '../../tree/inventory.ts';
-import { markData } from '../../tree/protected-files.ts';
 import { makeStaging, stagingIn, stagingPaths } from '../../tree/staged-release.ts';
-import { lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
+import { lstatIfThere, markData, type TreeEntry } from '../../tree/tree-entry.ts';
 import type { ReleaseSettings } from '../release-kind.ts';
 import { type Destination, installedRoot, linkedDestination, pathInRelease, stagingPlace } from './destination.ts';
 import { stageTree } from './stage-tree.ts';

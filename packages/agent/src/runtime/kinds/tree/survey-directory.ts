@@ -6,9 +6,17 @@ import type { FileHashes } from '../../../host/file-hash.ts';
 import { ancestorsOf, isWithin } from '../../../host/resolve-links.ts';
 import { type InstalledRelease, inventoryPath, rootOf } from '../../tree/inventory.ts';
 import { ownFiles } from '../../tree/own-files.ts';
-import { isKeyFile, isListed } from '../../tree/protected-files.ts';
 import type { StagedTree } from '../../tree/staged-release.ts';
-import { contentOf, entryOnDisk, isCode, isLibrary, lstatIfThere, type TreeEntry } from '../../tree/tree-entry.ts';
+import {
+  contentOf,
+  entryOnDisk,
+  isCode,
+  isKeyFile,
+  isLibrary,
+  isListed,
+  lstatIfThere,
+  type TreeEntry,
+} from '../../tree/tree-entry.ts';
 
 /** One path of a directory that is about to be replaced. */
 export interface PathFacts {

@@ -1,6 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { ConfigFormat, KeyPath } from '@hoodcloud/domain/config/config-key';
-import type { FileChange } from '../../../../config-edits/file-change.ts';
+import type { FileChange } from '../../../../config-edits/change-journal.ts';
 import { ConfigDocument } from '../../../../config-edits/formats/config-document.ts';
 import { MAX_EDITED_BYTES } from '../../../../config-edits/formats/config-limits.ts';
 import { type ConfigValue, isMap, Verbatim, valueAt } from '../../../../config-edits/formats/config-syntax.ts';

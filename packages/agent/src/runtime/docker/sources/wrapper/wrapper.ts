@@ -1,4 +1,4 @@
-import type { FileChange } from '../../../../config-edits/file-change.ts';
+import type { FileChange } from '../../../../config-edits/change-journal.ts';
 import { type Range, replaceRange } from '../../../../config-edits/formats/text-ranges.ts';
 import { readBytesIfThere } from '../../../../host/read-if-there.ts';
 import { RuntimeError } from '../../../contract/runtime-adapter.ts';

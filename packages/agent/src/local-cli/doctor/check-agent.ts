@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AgentError } from '../../errors/agent-error.ts';
+import { call } from '../../runtime/systemd/systemctl.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { isAgentRunning } from '../../state/agent-lock.ts';
 import { type Check, type Finding, ok, trouble, warning } from './finding.ts';
@@ -36,5 +37,27 @@ async function credential(stateDir: string): Promise<Finding> {
   } catch (error) {
     if (!(error instanceof AgentError)) throw error;
     return trouble('credential', error.message, 'remove it and join again with a new token');
+  }
+}
+
+const ASK_MS = 10_000;
+
+/** Checks that the clock is synchronized. Certificates and deadlines depend on it, but liveness does not. */
+export const checkClock: Check = async () => {
+  const synchronized = await isSynchronized();
+  if (synchronized === true) return [ok('clock', 'the clock is synchronized by NTP')];
+  const found = synchronized === null ? 'the NTP status is unknown' : 'the clock is not synchronized by NTP';
+  const todo = 'run chrony or systemd-timesyncd; `hoodctl node show` reports the clock offset';
+  return [warning('clock', `${found}; the host's time is ${new Date().toISOString()}`, todo)];
+};
+
+/** Null if the host cannot report its NTP status. */
+async function isSynchronized(): Promise<boolean | null> {
+  try {
+    const args = ['show', '--property=NTPSynchronized', '--value'];
+    const { code, stdout } = await call('timedatectl', args, AbortSignal.timeout(ASK_MS));
+    return code === 0 ? stdout.trim() === 'yes' : null;
+  } catch {
+    return null; // no systemd on this host
   }
 }

@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { replaceFile } from '../../host/atomic-file.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { removeBackupManifest } from '../../runtime/backup/backup-manifest.ts';
-import type { Component } from '../executor/component.ts';
+import { backupHomeOf, backupRoot, removeBackupManifest } from '../../runtime/backup/backup-manifest.ts';
+import type { Component } from '../executor/action.ts';
+import { neededBackups, pruneBackups } from '../record/backup-retention.ts';
 import { backupDirOf, type RunEnvironment } from './attempt-run.ts';
 
 /**
@@ -37,4 +38,14 @@ export async function removePrepared(
   // The manifest goes first: a crash must not leave a complete backup without its mark.
   await removeBackupManifest(backupDir);
   await component.runtime.removeBackup(backupDir);
+}
+
+/** Prunes old backups and records, except those needed by an open attempt, a rollback or the last good version. */
+export async function forgetOld({ store, log }: RunEnvironment, component: Component): Promise<void> {
+  const records = (await store.list()).filter(({ binaryName }) => binaryName === component.binaryName);
+  const protectedDirs = new Set(neededBackups(records).map((attemptId) => backupDirOf(component, attemptId)));
+  const { removed, stayed } = await pruneBackups(backupRoot(backupHomeOf(component)), protectedDirs, component.runtime);
+  if (removed.length > 0) log.info({ removed }, 'old backups were removed');
+  for (const { dir, error } of stayed) log.warn({ err: error, dir }, 'an old backup could not be removed yet');
+  await store.prune(component.binaryName);
 }
