@@ -188,7 +188,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   rotation.onChange = () => heartbeat.hasten();
   const nonce = randomUUID();
   const observeOnly = config.observe === true;
-  const contact = await ContactLog.open(config.state_dir, log, Date.now);
+  const contact = await ContactLog.open(config.state_dir, log);
   const client = new GatewayClient({
     openChannel: () => openChannel(config.control_plane),
     credential: () => currentSecret(config.state_dir, credential),

@@ -1,24 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type EnrollOptions } from '../app/enroll/enroll-host.ts';
 import { addDiscoveryOptions, answersOf, type DiscoveryFlags } from '../discovery/discovery-options.ts';
 import { liveParts } from './host-commands.ts';
 
-interface EnrollFlags extends DiscoveryFlags {
-  readonly config: string;
-  readonly gateway: string;
+interface EnrollFlags extends DiscoveryFlags, Omit<EnrollOptions, 'token' | 'labels' | keyof DiscoveryFlags> {
   readonly tokenFile: string;
-  readonly caFile?: string;
-  readonly certFile?: string;
-  readonly keyFile?: string;
-  readonly name?: string;
   readonly label?: Record<string, string>;
-  readonly observe: boolean;
-  readonly dryRun: boolean;
   readonly input: boolean;
-  readonly stateDir: string;
   readonly installer?: string;
-  readonly reconnectOnly?: boolean;
 }
 
 const HELP = `

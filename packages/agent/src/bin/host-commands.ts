@@ -1,18 +1,12 @@
 import { printable } from '@hoodcloud/domain/text/printable';
-import type { Command } from 'commander';
-import type { RefreshParts } from '../app/enroll/refresh-host.ts';
+import { type Command } from 'commander';
+import { type RefreshOptions, type RefreshParts } from '../app/enroll/refresh-host.ts';
 import { addDiscoveryOptions, answersOf, type DiscoveryFlags } from '../discovery/discovery-options.ts';
-import type { NodeFlags } from './load-config.ts';
+import { type NodeFlags } from './load-config.ts';
 
 interface HostFlags extends DiscoveryFlags {
   readonly input?: boolean;
   readonly installer?: string;
-}
-
-interface RefreshFlags extends HostFlags {
-  readonly config: string;
-  readonly dryRun: boolean;
-  readonly remove?: readonly string[];
 }
 
 const REFRESH_HELP = `
@@ -37,7 +31,7 @@ export function addHostCommands(withConfig: NewCommand, withNode: NewCommand): v
     ])
     .option('--no-input', 'refuse instead of asking when discovery is unsure')
     .addHelpText('after', REFRESH_HELP);
-  addDiscoveryOptions(refresh).action(async (flags: RefreshFlags) => {
+  addDiscoveryOptions(refresh).action(async (flags: HostFlags & RefreshOptions) => {
     const { refreshHost, UNCHANGED } = await import('../app/enroll/refresh-host.ts');
     const parts = await liveParts(flags);
     if (!(await refreshHost({ ...flags, answers: answersOf(flags) }, parts))) parts.say(UNCHANGED);

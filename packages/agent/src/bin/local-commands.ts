@@ -1,4 +1,5 @@
-import type { Command } from 'commander';
+import { type Command } from 'commander';
+import { type RollbackOptions } from '../local-cli/rollback/rollback-command.ts';
 import { processTerminal } from '../local-cli/rollback/terminal.ts';
 import { historyText } from '../local-cli/status/history-text.ts';
 import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';
@@ -69,22 +70,12 @@ function addRollback(withConfig: WithConfig): void {
     .addHelpText('after', ROLLBACK_HELP)
     .action(async (component: string | undefined, options: RollbackFlags) => {
       const { rollbackCommand } = await import('../local-cli/rollback/rollback-command.ts');
-      const { attempt = null, keepData, yes, dryRun, json } = options;
-      process.exitCode = await rollbackCommand(
-        await loadNodeConfig(options, component),
-        { component: component ?? null, attempt, keepData, yes, dryRun, json },
-        processTerminal,
-      );
+      const wanted = { ...options, component: component ?? null, attempt: options.attempt ?? null };
+      process.exitCode = await rollbackCommand(await loadNodeConfig(options, component), wanted, processTerminal);
     });
 }
 
-interface RollbackFlags extends NodeFlags {
-  readonly attempt?: string;
-  readonly yes: boolean;
-  readonly keepData: boolean;
-  readonly dryRun: boolean;
-  readonly json: boolean;
-}
+type RollbackFlags = NodeFlags & Omit<RollbackOptions, 'component' | 'attempt'> & { readonly attempt?: string };
 
 function addCheckpoints(withConfig: WithConfig): void {
   withConfig('checkpoints', 'show the checkpoints of chain data on this host, or delete one')

@@ -1,11 +1,12 @@
 import { basename, dirname, join } from 'node:path';
-import type { ConfigFormat, KeyPath } from '@hoodcloud/domain/config/config-key';
-import { applyPatch, structuredPatch } from 'diff';
-import { AgentError } from '../errors/agent-error.ts';
-import { ownIds, removeDurably, replaceFile } from '../host/atomic-file.ts';
+import { removeDurably } from '../host/atomic-file.ts';
 import { HostError } from '../host/host-error.ts';
 import { makeListable } from '../host/listable-directory.ts';
 import { namesInFolder, readTextIfThere } from '../host/read-if-there.ts';
+import { writeJson } from '../host/record-file.ts';
+import { type ConfigFormat, type KeyPath } from '@hoodcloud/domain/config/config-key';
+import { applyPatch, structuredPatch } from 'diff';
+import { AgentError } from '../errors/agent-error.ts';
 import { ConfigDocument } from './formats/config-document.ts';
 
 /** One write of a file, with what is needed to revert it. */
@@ -53,9 +54,9 @@ export class JournalFile<Content extends Journal> {
   async write(backupDir: string, journal: Content): Promise<void> {
     const encoded = (content: Buffer | null) => content && { base64: content.toString('base64') };
     const changes = journal.changes.map((one) => ({ ...one, before: encoded(one.before), after: encoded(one.after) }));
-    const attributes = { mode: 0o600, ...ownIds() };
+
     await makeListable(backupDir);
-    await replaceFile(join(backupDir, this.#name), `${JSON.stringify({ ...journal, changes })}\n`, attributes);
+    await writeJson(join(backupDir, this.#name), { ...journal, changes });
   }
 
   /** Called when its changes have been undone. */

@@ -1,25 +1,14 @@
 import { hostname } from 'node:os';
 import { create } from '@bufbuild/protobuf';
-import { type ChannelCredentials, type ChannelOptions, Client, credentials, type ServiceError } from '@grpc/grpc-js';
+import { type ChannelCredentials, type ChannelOptions, Client, credentials, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
+import { isExcluded, ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import {
-  type EnrollRequest,
-  EnrollRequestSchema,
-  type EnrollResponse,
-  IdentifyRequestSchema,
-  JoinRequestSchema,
-  type JoinResponse,
-  type NodeStanding,
-  type ReportNodeRequest,
-  ReportNodeRequestSchema,
-  type ReportNodeResponse,
-} from '@hoodcloud/contracts/wire/agent-v1';
+import { type EnrollRequest, EnrollRequestSchema, type EnrollResponse, IdentifyRequestSchema, JoinRequestSchema, type JoinResponse, type NodeStanding, type ReportNodeRequest, ReportNodeRequestSchema, type ReportNodeResponse } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
-import type { ControlPlaneConfig } from '../config/agent-config.ts';
+import { type ControlPlaneConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { AGENT_VERSION } from './agent-version.ts';
-import { gatewayRoute } from './gateway-proxy.ts';
 
 const JOIN_TIMEOUT_MS = 20_000;
 /** Hosts enroll one at a time, so a whole inventory may be ahead of this one. */
@@ -110,15 +99,9 @@ export function thisHost(): { hostname: string; agentVersion: string; platform: 
   return { hostname: hostname(), agentVersion: AGENT_VERSION, platform: { os: process.platform, arch } };
 }
 
-interface UnaryMethod<Request, Response> {
-  readonly path: string;
-  readonly requestSerialize: (request: Request) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Response;
-}
-
 async function call<Request, Response>(
   controlPlane: ControlPlaneConfig,
-  { path, requestSerialize, responseDeserialize }: UnaryMethod<Request, Response>,
+  { path, requestSerialize, responseDeserialize }: MethodDefinition<Request, Response>,
   request: Request,
   timeoutMs: number,
 ): Promise<Response> {
@@ -154,4 +137,34 @@ function joinError({ address }: ControlPlaneConfig, error: ServiceError | null, 
     return new AgentError('gateway_unreachable', `the gateway ${address} can't be reached: ${details}`, options);
   }
   return new AgentError('join_refused', `the gateway ${address} refused the ${refused}: ${details}`, options);
+}
+
+/**
+ * Where a channel to the gateway connects. grpc-js reads the proxy variables in lower case only, and those keep their
+ * meaning; this adds `HTTPS_PROXY` and `NO_PROXY`.
+ */
+export function gatewayRoute(address: string, env: NodeJS.ProcessEnv): { target: string; options: ChannelOptions } {
+  const unchanged = { target: address, options: {} };
+  if (env.grpc_proxy || env.no_grpc_proxy || !URL.canParse(`https://${address}`)) return unchanged;
+  const url = new URL(`https://${address}`);
+  if (isExcluded(url, env)) return { target: address, options: { 'grpc.enable_http_proxy': 0 } };
+  const proxy = env.https_proxy || env.http_proxy ? null : usableProxy(url, env);
+  if (proxy === null) return unchanged;
+  const options: ChannelOptions = {
+    'grpc.default_authority': address,
+    'grpc.http_connect_target': `dns:${address}`,
+    ...(proxy.username && { 'grpc.http_connect_creds': decodeURIComponent(`${proxy.username}:${proxy.password}`) }),
+  };
+  return { target: `${proxy.hostname}:${proxy.port || 80}`, options };
+}
+
+/** grpc-js tunnels only through http proxies. With any other value the agent must still reach its gateway. */
+function usableProxy(url: URL, env: NodeJS.ProcessEnv): URL | null {
+  try {
+    const proxy = proxyFor(url, env);
+    return proxy?.protocol === 'http:' ? proxy : null;
+  } catch (error) {
+    if (error instanceof ProxySettingError) return null;
+    throw error;
+  }
 }

@@ -1,27 +1,14 @@
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { type Client, type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import {
-  type Command,
-  type ConnectRequest,
-  ConnectRequestSchema,
-  type ConnectResponse,
-  GoAway_Reason,
-  type GovernanceQuery,
-  type GovernanceReport,
-  type HelloSchema,
-  type LogQuery,
-  type LogReport,
-  type Preflight,
-  type PreflightResult,
-  type SyncVerdict,
-  type Welcome,
-} from '@hoodcloud/contracts/wire/agent-v1';
+import { type Command, type ConnectRequest, ConnectRequestSchema, type ConnectResponse, GoAway_Reason, type GovernanceQuery, type GovernanceReport, type HelloSchema, type LogQuery, type LogReport, type Preflight, type PreflightResult, type SyncVerdict, type Welcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
-import type { Logger } from 'pino';
+import { type Logger } from 'pino';
 import { pause } from '../host/timers.ts';
 import { plainReason } from './gateway-channel.ts';
-import { reconnectDelayMs } from './reconnect-delay.ts';
+
+const BACKOFF = { firstMs: 1_000, capMs: 60_000 };
 
 type Stream = ClientDuplexStream<ConnectRequest, ConnectResponse>;
 type Message = NonNullable<MessageInitShape<typeof ConnectRequestSchema>['message']>;
@@ -184,4 +171,16 @@ function openStream(channel: Client, credential: string): Stream {
   metadata.set('authorization', `Bearer ${credential}`);
   const { path, requestSerialize, responseDeserialize } = agentGatewayService.connect;
   return channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
+}
+
+/**
+ * The delay before reconnecting: a random time within the window (full jitter), so that ten thousand agents that lost a
+ * gateway do not all return at once. The gateway's window applies only right after its connection ended. Later retries
+ * use backoff, because otherwise an agent that tried while the gateway was restarting would wait another full window.
+ * @param failures consecutive connections that never became a session; 0 after a lost session
+ * @param windowMs the window that the gateway requested in the last connection; 0 if it requested none
+ * @param random in [0, 1)
+ */
+export function reconnectDelayMs(failures: number, windowMs: number, random: number): number {
+  return random * Math.max(windowMs, backoffMs(BACKOFF, failures));
 }

@@ -1,8 +1,7 @@
 import { ForwardProxy } from '@hoodcloud/testkit/forward-proxy';
 import { afterEach, expect, it, vi } from 'vitest';
 import { TestGateway } from '../testing/test-gateway.ts';
-import { join } from './gateway-channel.ts';
-import { gatewayRoute } from './gateway-proxy.ts';
+import { gatewayRoute, join } from './gateway-channel.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 

@@ -1,14 +1,12 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Logger } from 'pino';
-import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
+import { type Logger } from 'pino';
+import { type AgentConfig, type ComponentConfig } from '../config/agent-config.ts';
 import { nodeName, nodesOf } from '../config/host-nodes.ts';
 import { describeError } from '../errors/agent-error.ts';
 import { untilTick } from '../host/timers.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
-import type { HostDifference } from '../upgrade/executor/action.ts';
-import { openOperations } from '../upgrade/record/attempt-record.ts';
-import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { type HostDifference } from '../upgrade/executor/action.ts';
 import { differenceText, type HostChanges, serviceNames } from './host-change.ts';
 
 const LOOK_MS = 10_000;
@@ -102,9 +100,8 @@ export class HostWatch {
 
   async #compare(): Promise<void> {
     for (const { state_dir } of this.#nodes) {
-      const records = await AttemptStore.look(state_dir, () => undefined).list();
       // An upgrade changes the host on purpose, and needs the processor.
-      if (records.some((record) => openOperations(record).length > 0)) return;
+      if (await attemptInProgress(state_dir)) return;
     }
     const { changesOfHost } = await import('./current-changes.ts');
     this.#changes = await changesOfHost(this.#config);

@@ -2,9 +2,9 @@ import { fstatSync, realpathSync, statSync } from 'node:fs';
 import { type FileHandle, open, rename, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { nullOn, orNullOn } from '../errors/agent-error.ts';
+import { isDiskFull, explainingHostErrors, HostError } from './host-error.ts';
 import { copyAttributes } from './extended-attributes.ts';
-import { explainingHostErrors, HostError, isDiskFull } from './host-error.ts';
-import { linkTextOf } from './read-if-there.ts';
+import { linkTextOf, withFile } from './read-if-there.ts';
 import { takeSpare } from './reserve-access.ts';
 
 /** The attributes that a replaced file keeps. `mtimeMs` is set only when a backup is restored. */
@@ -120,12 +120,6 @@ export async function followLinks(path: string): Promise<string> {
   const target = orNullOn(['ENOENT'], () => realpathSync.native(path));
   if (target !== null || (await linkTextOf(path)) === null) return target ?? path;
   throw new HostError('dangling_link', `${path} is a dangling symlink: fix or remove it`);
-}
-
-/** Closes the file however `work` ends. */
-export async function withFile<T>(opening: Promise<FileHandle>, work: (file: FileHandle) => Promise<T>): Promise<T> {
-  const file = await opening;
-  return work(file).finally(() => file.close());
 }
 
 /** The agent's own user and group. */

@@ -3,12 +3,12 @@ import { closeSync, fstatSync, linkSync, lstatSync, openSync, readFileSync, writ
 import { mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errnoOf } from '../errors/agent-error.ts';
-import { replaceFile, syncFolder, withFile } from './atomic-file.ts';
+import { replaceFile, syncFolder } from './atomic-file.ts';
+import { areWritable, explainingHostErrors } from './host-error.ts';
 import { checksumOf } from './file-hash.ts';
 import { nearestExisting } from './free-space.ts';
-import { areWritable, explainingHostErrors } from './host-error.ts';
 import { lostProtection, makeListable } from './listable-directory.ts';
-import { namesInFolder } from './read-if-there.ts';
+import { namesInFolder, withFile } from './read-if-there.ts';
 import { readJson } from './record-file.ts';
 import { keptName, spareName, withReserveIn } from './reserve-access.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { fingerprintOf, pathsBelow } from './file-fingerprint.ts';
+import { fingerprintOf, pathsBelow } from './file-hash.ts';
 
 let folder: string;
 const at = (name: string) => join(folder, name);

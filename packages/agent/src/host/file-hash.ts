@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { join } from 'node:path';
 import { errnoOf, nullOn } from '../errors/agent-error.ts';
-import { withFile } from './atomic-file.ts';
+import { withFile } from './read-if-there.ts';
 
 const CHUNK_BYTES = 1 << 20;
 /** Enough for several releases of thousands of files. An entry takes about 200 bytes. */
@@ -93,4 +94,32 @@ export class FileHashes {
 function identityOf(path: string): string {
   const { dev, ino, size, mtimeNs } = statSync(path, { bigint: true });
   return `${dev}:${ino}:${size}:${mtimeNs}`;
+}
+
+/**
+ * A text that changes when any of the files is written, replaced, created or removed, or gets other attributes. It
+ * reads no content. Symlinks are followed, and a directory stands only for its own entries.
+ */
+export function fingerprintOf(paths: readonly string[]): string {
+  return paths.map(describe).join('\n');
+}
+
+/** The path and, for a directory, everything below it. A missing path stands for itself. */
+export function pathsBelow(path: string): string[] {
+  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path];
+  const entries = readdirSync(path, { withFileTypes: true });
+  return [
+    path,
+    ...entries.flatMap((entry) => (entry.isDirectory() ? pathsBelow(join(path, entry.name)) : join(path, entry.name))),
+  ];
+}
+
+function describe(path: string): string {
+  try {
+    const { dev, ino, size, ctimeNs } = statSync(path, { bigint: true });
+    return `${path} ${dev}:${ino} ${size} ${ctimeNs}`;
+  } catch (error) {
+    if (errnoOf(error) === null) throw error;
+    return `${path} ${errnoOf(error)}`;
+  }
 }

@@ -1,5 +1,6 @@
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { applyAttributes, type FileAttributes, renameDurably } from './atomic-file.ts';
+import { withFile } from './read-if-there.ts';
 
 /**
  * Writes a large file to `{target}.part`, then sets its attributes, fsyncs and renames it once `fill` resolves. A
@@ -13,18 +14,15 @@ export async function writePartFile<T>(
 ): Promise<T> {
   const part = partBeside(target);
   await rm(part, { force: true });
-  const file = await open(part, 'wx', 0o600);
-  let filled: T;
-  try {
-    filled = await fill(file);
+  const filled = await withFile(open(part, 'wx', 0o600), async (file) => {
+    const result = await fill(file);
     await applyAttributes(file, attributes);
     await file.sync();
-  } catch (error) {
+    return result;
+  }).catch(async (error: unknown) => {
     await rm(part, { force: true });
     throw error;
-  } finally {
-    await file.close();
-  }
+  });
   await renameDurably(part, target);
   return filled;
 }

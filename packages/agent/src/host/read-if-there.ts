@@ -1,5 +1,5 @@
 import { createReadStream, type Stats } from 'node:fs';
-import { readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { type FileHandle, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { readAtMost } from '@hoodcloud/contracts/common/read-input-file';
 import { nullOn } from '../errors/agent-error.ts';
 
@@ -34,4 +34,10 @@ export async function sizeOf(path: string): Promise<number> {
 /** What a symlink points to, as it is written; null if the path is not a symlink. */
 export function linkTextOf(path: string): Promise<string | null> {
   return readlink(path).catch(nullOn(...NOT_THERE, 'EINVAL'));
+}
+
+/** Closes the file however `work` ends. */
+export async function withFile<T>(opening: Promise<FileHandle>, work: (file: FileHandle) => Promise<T>): Promise<T> {
+  const file = await opening;
+  return work(file).finally(() => file.close());
 }

@@ -1,25 +1,18 @@
 import { isSea } from 'node:sea';
 import { create } from '@bufbuild/protobuf';
-import {
-  type Command,
-  type CommandResult,
-  Operation,
-  type Preflight,
-  type PreflightResult,
-  PreflightResultSchema,
-} from '@hoodcloud/contracts/wire/agent-v1';
+import { type Command, type CommandResult, Operation, type Preflight, type PreflightResult, PreflightResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_BINARY_NAME, shippedAgentUrl } from '@hoodcloud/domain/release/agent-binary';
 import { phaseOfStep, UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
-import type { Logger } from 'pino';
+import { type Logger } from 'pino';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { pause } from '../host/timers.ts';
 import { copyDurably } from '../runtime/backup/file-backup.ts';
-import type { Systemctl } from '../runtime/systemd/systemctl.ts';
-import type { ExecutionProgress } from '../upgrade/executor/executor.ts';
-import type { AttemptRecord } from '../upgrade/record/attempt-record.ts';
-import { addressOf, refusal } from '../upgrade/record/attempt-result.ts';
-import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
-import type { HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
+import { type Systemctl } from '../runtime/systemd/systemctl.ts';
+import { type ExecutionProgress } from '../upgrade/executor/executor.ts';
+import { type AttemptRecord } from '../upgrade/record/attempt-record.ts';
+import { refusal, addressOf } from '../upgrade/record/attempt-result.ts';
+import { type AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { type HandlerReports, type UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 import { type Handover, Handovers } from './handover.ts';
 import { UPGRADE_UNIT } from './own-component.ts';
 
@@ -115,7 +108,10 @@ export class SelfUpgrade {
     try {
       const order = await this.#orders.order();
       if (order === null) await this.#handOver(command, now() + command.expiresInMs);
-      else if (order.command.commandId !== command.commandId) throw underWay(order.command);
+      else if (order.command.commandId !== command.commandId) {
+        const why = `attempt ${order.command.upgrade?.attemptId} is upgrading the agent of this host`;
+        throw new AgentError('self_upgrade_under_way', `${why}: wait until it has finished`);
+      }
       await this.#startUnit();
       this.#watch(signal);
     } catch (error) {
@@ -188,13 +184,6 @@ function requireShipped({ upgrade }: Command): void {
   throw new AgentError(
     'self_upgrade_unavailable',
     'this host takes only the agent that comes with the server: run `hoodctl agent upgrade`',
-  );
-}
-
-function underWay({ upgrade }: Command): AgentError {
-  return new AgentError(
-    'self_upgrade_under_way',
-    `attempt ${upgrade?.attemptId} is upgrading the agent of this host: wait until it has finished`,
   );
 }
 

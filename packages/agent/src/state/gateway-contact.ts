@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Logger } from 'pino';
+import { type Logger } from 'pino';
 import { replaceFile } from '../host/atomic-file.ts';
 import { readJsonIfIntact } from '../host/record-file.ts';
 
@@ -26,27 +26,26 @@ export async function readContact(stateDir: string): Promise<Contact | null> {
 export class ContactLog {
   readonly #stateDir: string;
   readonly #log: Logger;
-  readonly #now: () => number;
+
   #lastContactAt: string | null = null;
   #writtenAtMs = 0;
   #writing: Promise<void> = Promise.resolve();
 
-  private constructor(stateDir: string, log: Logger, now: () => number) {
+  private constructor(stateDir: string, log: Logger) {
     this.#stateDir = stateDir;
     this.#log = log;
-    this.#now = now;
   }
 
-  static async open(stateDir: string, log: Logger, now: () => number): Promise<ContactLog> {
-    const opened = new ContactLog(stateDir, log, now);
+  static async open(stateDir: string, log: Logger): Promise<ContactLog> {
+    const opened = new ContactLog(stateDir, log);
     opened.#lastContactAt = (await readContact(stateDir))?.last_contact_at ?? null;
     return opened;
   }
 
   /** Call when the gateway accepts a session or a message. */
   connected(): void {
-    const wasWritten = this.#now() - this.#writtenAtMs < WRITE_INTERVAL_MS;
-    this.#lastContactAt = new Date(this.#now()).toISOString();
+    const wasWritten = Date.now() - this.#writtenAtMs < WRITE_INTERVAL_MS;
+    this.#lastContactAt = new Date(Date.now()).toISOString();
     if (!wasWritten) this.#write(true, '');
   }
 
@@ -61,7 +60,7 @@ export class ContactLog {
   }
 
   #write(connected: boolean, reason: string): void {
-    this.#writtenAtMs = this.#now();
+    this.#writtenAtMs = Date.now();
     const contact: Contact = { connected, last_contact_at: this.#lastContactAt, reason };
     this.#writing = this.#writing
       .then(() => replaceFile(join(this.#stateDir, NAME), `${JSON.stringify(contact)}\n`))

@@ -7,7 +7,7 @@ import { nodesOf } from '../../config/host-nodes.ts';
 import { enroll } from '../../connection/gateway-channel.ts';
 import { agentYamlText } from '../../discovery/agent-yaml.ts';
 import { describeDiscovery } from '../../discovery/discovery-text.ts';
-import type { Discovery } from '../../discovery/rules/findings.ts';
+import { type Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { removeDurably } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
@@ -15,19 +15,18 @@ import { loadCredential } from '../../state/agent-credential.ts';
 import { becomeMember } from '../membership.ts';
 import { authorityFile, existingConfig, writeHostFile } from './host-files.ts';
 import { type NamingFlags, type PlannedNode, planNode, prepared } from './nodes-to-enroll.ts';
-import { reconnectHost } from './reconnect-host.ts';
+import { type JoinLine, reconnectHost } from './reconnect-host.ts';
 import { type RefreshOptions, type RefreshParts, refreshHost, skipTheRest, UNCHANGED } from './refresh-host.ts';
 
-export interface EnrollOptions extends RefreshOptions {
+export interface EnrollOptions extends RefreshOptions, JoinLine {
   readonly stateDir: string;
-  readonly gateway: string;
+
   readonly token: string;
-  /** The CA that the caller has verified. Without it, the public CAs are trusted. */
-  readonly caFile?: string | undefined;
+
   readonly certFile?: string | undefined;
   readonly keyFile?: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
-  readonly observe: boolean;
+
   /** Changes only the address and CA, on behalf of an installed agent that cannot. */
   readonly reconnectOnly?: boolean | undefined;
 }

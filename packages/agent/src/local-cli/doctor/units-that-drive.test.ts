@@ -2,7 +2,7 @@ import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { drives, unitsThatDrive } from './units-that-drive.ts';
+import { drives, unitsThatDrive } from './check-rivals.ts';
 
 const GUIDE_UNIT = `[Service]
 ExecStartPre=-/usr/bin/docker rm -f geth

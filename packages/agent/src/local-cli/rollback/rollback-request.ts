@@ -1,19 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { create, fromJson, toJson } from '@bufbuild/protobuf';
-import {
-  ArtifactKind,
-  type CheckpointPolicy,
-  type Hook,
-  Operation,
-  type UpgradePayload,
-  UpgradePayloadSchema,
-} from '@hoodcloud/contracts/wire/agent-v1';
+import { create, toJson } from '@bufbuild/protobuf';
+import { ArtifactKind, type CheckpointPolicy, type Hook, Operation, type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
-import type { Component } from '../../upgrade/executor/action.ts';
-import type { AttemptCommand } from '../../upgrade/record/attempt-command.ts';
-import type { AttemptRecord } from '../../upgrade/record/attempt-record.ts';
+import { type Component } from '../../upgrade/executor/action.ts';
+import { type AttemptCommand } from '../../upgrade/record/attempt-command.ts';
+import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
 import { readPayload, recordedRequest } from '../../upgrade/record/upgrade-request.ts';
-import type { ConfigToPutBack } from './rollback-plan.ts';
+import { type ConfigToPutBack } from './rollback-plan.ts';
 
 /** A manual rollback never expires: after any interruption, the agent resumes it at its next start. */
 const NEVER = Date.UTC(9999, 0);
@@ -82,11 +75,6 @@ export function checkpointPolicySince(
     ({ createdAtMs, outcome }) => createdAtMs >= undone.createdAtMs && outcome !== 'rolled_back',
   );
   return since.map(policyOf).find((policy) => policy?.damageStatedBy) ?? policyOf(undone);
-}
-
-/** The UPGRADE payload stored in a record. */
-export function payloadOf({ payload }: AttemptRecord): UpgradePayload {
-  return fromJson(UpgradePayloadSchema, payload);
 }
 
 /** Sorts by time, and never collides with an id from the control plane. */

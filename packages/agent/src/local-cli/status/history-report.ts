@@ -1,14 +1,13 @@
 import { join } from 'node:path';
 import { oneLine } from '@hoodcloud/domain/text/printable';
-import type { AgentConfig } from '../../config/agent-config.ts';
+import { type AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { FAILED_VERSION_LOG } from '../../upgrade/attempt/attempt-run.ts';
-import { type AttemptRecord, openOperations, undoneLocally } from '../../upgrade/record/attempt-record.ts';
+import { type AttemptRecord, openOperations, payloadOf, undoneLocally } from '../../upgrade/record/attempt-record.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { isFolder } from '../../upgrade/record/backup-retention.ts';
-import { payloadOf } from '../rollback/rollback-request.ts';
 
 /** One attempt, as `hoodcloud-agent history` reports it. */
 export interface PastAttempt {

@@ -1,9 +1,8 @@
-import type { Keyring, Signers } from '@hoodcloud/contracts/signature/keyring';
+import { type Keyring, type Signers } from '@hoodcloud/contracts/signature/keyring';
 import { isOpenPgpText, readOpenPgpKeys } from '@hoodcloud/domain/release/openpgp/openpgp-packets';
 import { fingerprintOf } from './signature/openpgp.ts';
 import { readHostKey, readPublicKey } from './signature/public-key.ts';
-import { readPublishedSignature, requireListed } from './signature/published-signature.ts';
-import { requireValidSignature } from './signature/require-signature.ts';
+import { readPublishedSignature, requireListed, requireValidSignature } from './signature/require-signature.ts';
 
 // The release resolver checks a download with the code that hosts will check it with.
 export { readContents } from './archive/read-contents.ts';

@@ -1,18 +1,20 @@
+import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
-import type { SignatureSource } from '../contract/runtime-adapter.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import { RuntimeError, type SignatureSource } from '../contract/runtime-adapter.ts';
 import { type Download, downloadArtifact } from './download/artifact-download.ts';
+import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry, givenUp, openDownload, parseUrl, requireAllowedScheme, requireProxySetting } from './download/download-request.ts';
 import { type DownloadPolicy, findCredential } from './download/download-policy.ts';
-import { parseUrl, requireAllowedScheme, requireProxySetting } from './download/download-request.ts';
-import { downloadSmallFile } from './download/small-download.ts';
 import { requireGpgv } from './signature/gpgv.ts';
-import { readPublishedSignature, requireListed } from './signature/published-signature.ts';
-import {
-  requireSigned,
-  requireValidSignature,
-  type SignatureDemand,
-  signatureDemand,
-  type TrustedKeys,
-} from './signature/require-signature.ts';
+import { readPublishedSignature, requireListed, requireSigned, requireValidSignature, type SignatureDemand, signatureDemand, type TrustedKeys } from './signature/require-signature.ts';
+
+const MAX_BYTES = 1024 * 1024;
+
+interface SmallDownload extends DownloadPolicy {
+  readonly url: string;
+  readonly signal: AbortSignal;
+  readonly backoff?: Backoff;
+}
 
 /** One download of a release, and the rules that apply to it. */
 export interface DownloadSource {
@@ -80,4 +82,43 @@ export async function downloadVerified(wanted: VerifiedDownload): Promise<void> 
   }
   const verify = (path: string) => requireValidSignature({ path, url }, signature, required.demand, signal);
   return downloadArtifact({ ...transfer, verify });
+}
+
+/**
+ * Downloads a signature or a checksum list into memory, with the same rules as other downloads.
+ * @throws RuntimeError `download_refused` | `download_failed`
+ */
+export async function downloadSmallFile(download: SmallDownload): Promise<Buffer> {
+  const { url, signal, backoff = DEFAULT_BACKOFF } = download;
+  for (let tries = 1; ; tries++) {
+    try {
+      return await transfer(download);
+    } catch (error) {
+      if (error instanceof AgentError || !(error instanceof Error)) throw error;
+      const goOn =
+        tries < backoff.fruitlessTries && !signal.aborted && (await waitBeforeTry(tries, backoff, error, signal));
+      if (!goOn) throw givenUp(url, tries, error);
+    }
+  }
+}
+
+async function transfer(download: SmallDownload): Promise<Buffer> {
+  const { body, close, total } = await openDownload({ ...download, from: 0, total: null, etag: null });
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of body) {
+      bytes += (chunk as Buffer).length;
+      if (bytes > MAX_BYTES)
+        throw new RuntimeError(
+          'download_refused',
+          `${maskUrls(download.url)} is too large to be a signature or a checksum list`,
+        );
+      chunks.push(chunk as Buffer);
+    }
+  } finally {
+    close();
+  }
+  if (total !== null && bytes < total) throw new Error(`the connection ended after ${bytes} of ${total} bytes`);
+  return Buffer.concat(chunks);
 }

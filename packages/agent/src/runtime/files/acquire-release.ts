@@ -1,75 +1,39 @@
 import { rm } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
 import { attributesOf, type FileAttributes, ownIds, renameDurably } from '../../host/atomic-file.ts';
-import type { FileHashes } from '../../host/file-hash.ts';
 import { programType } from '../../host/file-type.ts';
 import { explainingHostErrors } from '../../host/host-error.ts';
 import { partBeside } from '../../host/part-file.ts';
-import { resolveLinks } from '../../host/resolve-links.ts';
-import type { ArchiveEntry, ArchiveToRead } from '../artifacts/archive/archive-entry.ts';
+import { type ArchiveEntry, type ArchiveToRead, readMember } from '../artifacts/archive/archive-entry.ts';
 import { isDebianPackage } from '../artifacts/archive/archive-format.ts';
-import { readMember } from '../artifacts/archive/member-file.ts';
 import { unlessCorrupt } from '../backup/backup-manifest.ts';
 import { copyDurably, findInBackups } from '../backup/file-backup.ts';
-import {
-  type AcquireOptions,
-  knownChecksum,
-  RuntimeError,
-  type WantedArtifact,
-  type WantedFile,
-} from '../contract/runtime-adapter.ts';
+import { knownChecksum, type AcquireOptions, RuntimeError, type WantedArtifact, type WantedFile } from '../contract/runtime-adapter.ts';
 import { Fetcher, fetchedPath } from '../kinds/fetcher.ts';
 import { debOfBackup } from '../kinds/package/debian-package.ts';
 import { stagePackage } from '../kinds/package/stage-package.ts';
 import { releaseBackupsOf } from '../kinds/release-backup.ts';
-import type { ReleaseSettings } from '../kinds/release-kind.ts';
+import { type ReleaseSettings } from '../kinds/release-kind.ts';
 import { destinationOfBackup, stageBackup } from '../kinds/tree/stage-backup.ts';
 import { stageDirectory } from '../kinds/tree/stage-directory.ts';
 import { type MainFile, stageFiles } from '../kinds/tree/stage-files.ts';
 import { claimedRelease } from '../tree/inventory.ts';
-import { isSharedDirectory } from '../tree/shared-directory.ts';
-import { isDocument, isLibrary, lstatIfThere, someOf } from '../tree/tree-entry.ts';
+import { someOf, isDocument, isLibrary, lstatIfThere } from '../tree/tree-entry.ts';
 import { versionedRelease } from './versioned-release.ts';
+import { dirname, join, relative } from 'node:path';
+import { isSharedDirectory } from '../tree/shared-directory.ts';
+import { resolveLinks } from '../../host/resolve-links.ts';
 
 /**
  * Notices that an archive has new versions of files that are installed next to the binary. Installing only the binary
  * would then leave the node with a mix of two releases.
  */
-class CompanionFiles {
-  readonly #archive: ArchiveToRead;
-  readonly #member: string;
-  readonly #binary: string;
-  readonly #hashes: FileHashes;
-  /** By their installed paths. */
-  readonly changed: WantedFile[] = [];
-
-  constructor(archive: ArchiveToRead, member: string, binary: string, hashes: FileHashes) {
-    this.#archive = archive;
-    this.#member = member;
-    this.#binary = binary;
-    this.#hashes = hashes;
-  }
-
-  async compare(entry: ArchiveEntry): Promise<void> {
-    const path = relative(`/${dirname(this.#member)}`, `/${entry.name}`);
-    if (isDocument(path) || (path.startsWith('../') && !isLibrary(path))) return;
-    const installed = join(dirname(this.#binary), path);
-    if (!lstatIfThere(installed)?.isFile()) return;
+async function changedCompanion(archive: ArchiveToRead, entry: ArchiveEntry, member: string, { installPath, hashes }: ReleaseSettings): Promise<WantedFile[]> { const path = relative(`/${dirname(member)}`, `/${entry.name}`);
+    if (isDocument(path) || (path.startsWith('../') && !isLibrary(path))) return [];
+    const installed = join(dirname(resolveLinks(installPath)), path);
+    if (!lstatIfThere(installed)?.isFile()) return [];
     // In /usr/local/bin, another program of the archive is a tool, or a component with rollouts of its own.
-    if (isSharedDirectory(dirname(installed)) && !isLibrary(path) && (await programType(installed)) !== null) return;
-    if ((await readMember(this.#archive, entry, null)) !== (await this.#hashes.of(installed)))
-      this.changed.push({ path: installed, member: entry.name, url: '', checksum: '' });
-  }
-
-  /** @throws RuntimeError `release_has_more` */
-  requireUnchanged(): void {
-    if (this.changed.length === 0) return;
-    throw new RuntimeError(
-      'release_has_more',
-      `${this.#archive.url} also changes ${someOf(this.changed.map(({ path }) => path))}, which would keep the old content next to the new binary: set "layout: directory" in the manifest or list the files in "target_files", or set "layout: file" to install only the binary`,
-    );
-  }
-}
+    if (isSharedDirectory(dirname(installed)) && !isLibrary(path) && (await programType(installed)) !== null) return [];
+const isSame = (await readMember(archive, entry, null)) === (await hashes.of(installed)); return isSame ? [] : [{ path: installed, member: entry.name, url: '', checksum: '' }]; }
 
 /** One acquisition of a release. */
 export interface Acquisition {
@@ -133,19 +97,24 @@ async function download(job: Acquisition, fetcher: Fetcher): Promise<string> {
   const archive = { path: fetched, url, signal: options.signal };
   if (layout === 'directory') return stageDirectory(archive, member, artifact, settings);
   const isUnspecified = layout === undefined && artifact.files === undefined;
-  const companions = new CompanionFiles(archive, member, resolveLinks(settings.installPath), settings.hashes);
+  const changed: WantedFile[] = [];
+  const onOtherFile = async (entry: ArchiveEntry): Promise<void> => {
+    changed.push(...(await changedCompanion(archive, entry, member, settings)));
+  };
   const compares = isUnspecified && (artifact.release === undefined || versioned !== null);
-  const checksum = await fetcher.unpack({
-    ...{ archive: fetched, url, member, target },
-    ...(compares && { onOtherFile: (entry) => companions.compare(entry) }),
-  });
-  const isWhole = versioned?.hasSameShape === true && companions.changed.length > 0;
+  const checksum = await fetcher.unpack({ archive: fetched, url, member, target, ...(compares && { onOtherFile }) });
+  const isWhole = versioned?.hasSameShape === true && changed.length > 0;
   if (isWhole || (isUnspecified && (await programType(target)) === 'script')) {
     await rm(target);
     return stageDirectory(archive, member, artifact, settings);
   }
-  if (versioned === null) companions.requireUnchanged();
-  return stage({ path: target, checksum, archive: fetched }, artifact.files ?? companions.changed);
+  if (versioned === null && changed.length > 0) {
+    throw new RuntimeError(
+      'release_has_more',
+      `${url} also changes ${someOf(changed.map(({ path }) => path))}, which would keep the old content next to the new binary: set "layout: directory" in the manifest or list the files in "target_files", or set "layout: file" to install only the binary`,
+    );
+  }
+  return stage({ path: target, checksum, archive: fetched }, artifact.files ?? changed);
 }
 
 /** A binary that replaces a release of several files is staged too, because the old inventory must go with it. */

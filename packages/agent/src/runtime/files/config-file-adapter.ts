@@ -1,8 +1,8 @@
-import { readFile, rm, stat } from 'node:fs/promises';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { rm } from 'node:fs/promises';
 import { replaceFile } from '../../host/atomic-file.ts';
 import { confinePath } from '../../host/confined-path.ts';
 import { checksumOf, hashFileIfThere } from '../../host/file-hash.ts';
+import { readBytesIfThere, sizeOf } from '../../host/read-if-there.ts';
 import { isBackupWhole } from '../backup/backup-manifest.ts';
 import { requireBackup, restoreFile } from '../backup/file-backup.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
@@ -50,13 +50,8 @@ export abstract class ConfigFileAdapter {
   }
 
   async readConfig(path: string, maxBytes: number): Promise<Uint8Array | null> {
-    try {
-      const target = await this.confine(path);
-      return (await stat(target)).size > maxBytes ? null : await readFile(target);
-    } catch (error) {
-      if (errnoOf(error) === 'ENOENT') return null;
-      throw error;
-    }
+    const target = await this.confine(path);
+    return (await sizeOf(target)) > maxBytes ? null : readBytesIfThere(target);
   }
 
   async restoreConfig(backupDir: string, path: string): Promise<void> {

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sendSignal } from '../../host/process-table.ts';
-import { type CommandEnd, plainEnvironment, runCommand } from '../../host/run-command.ts';
-import type { HookCall, HookRunner } from '../contract/hook-contract.ts';
+import { plainEnvironment, type CommandEnd, runCommand } from '../../host/run-command.ts';
+import { type HookCall, type HookRunner } from '../contract/hook-contract.ts';
 import { type HookPaths, requireAllowed, withPaths } from '../contract/hook-runner.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { systemUser } from '../service/service-identity.ts';
+import { type ProcessRuntimeConfig } from './service-files.ts';
 import { processesMarked } from './service-processes.ts';
 
 /** An environment variable that identifies a hook's process and all its descendants. */
@@ -12,11 +13,8 @@ const MARK = 'HOODCLOUD_HOOK';
 const END_MS = 5_000;
 const POLL_MS = 20;
 
-export interface ProcessHookSettings extends HookPaths {
+export interface ProcessHookSettings extends HookPaths, Pick<ProcessRuntimeConfig, 'cwd' | 'env' | 'user'> {
   readonly binaryName: string;
-  readonly cwd: string | null;
-  readonly env: Readonly<Record<string, string>>;
-  readonly user: string | null;
 }
 
 /** Runs hooks with the node's user, working directory and environment. This runtime has no sandbox. */

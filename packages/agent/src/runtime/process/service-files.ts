@@ -1,18 +1,14 @@
-import { appendFileSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { copyFile, mkdir, open, truncate } from 'node:fs/promises';
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync, appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { orNullOn } from '../../errors/agent-error.ts';
-import { withFile } from '../../host/atomic-file.ts';
 import { isDiskFull } from '../../host/host-error.ts';
-import type { ProcessIdentity } from '../../host/process-table.ts';
-import { sizeOf } from '../../host/read-if-there.ts';
-import { writeJson } from '../../host/record-file.ts';
+import { type ProcessIdentity } from '../../host/process-table.ts';
+import { writeJson, writeStateJson } from '../../host/record-file.ts';
+import { copyFile, open, truncate } from 'node:fs/promises';
+import { withFile, sizeOf } from '../../host/read-if-there.ts';
 
 /** How the supervisor runs the node; written by the agent, read before each start of the node. */
-export interface ServiceSpec {
-  readonly command: readonly string[];
-  readonly cwd: string | null;
-  readonly env: Readonly<Record<string, string>>;
+export interface ServiceSpec extends Pick<ProcessRuntimeConfig, 'command' | 'cwd' | 'env'> {
   readonly user: { readonly uid: number; readonly gid: number } | null;
   readonly stopSignal: 'SIGTERM' | 'SIGINT';
   readonly restartDelayMs: number;
@@ -56,12 +52,8 @@ export class ServiceFiles {
     this.supervisorLogPath = join(folder, 'supervisor.log');
   }
 
-  async create(): Promise<void> {
-    await mkdir(this.folder, { recursive: true, mode: 0o700 });
-  }
-
   async writeSpec(spec: ServiceSpec): Promise<void> {
-    await writeJson(join(this.folder, 'spec.json'), spec);
+    await writeStateJson(join(this.folder, 'spec.json'), spec);
   }
 
   /** Null before the agent has prepared the service. */

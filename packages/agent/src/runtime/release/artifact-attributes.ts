@@ -1,7 +1,8 @@
 import { open } from 'node:fs/promises';
-import { applyAttributes, attributesOf, ownIds, withFile } from '../../host/atomic-file.ts';
+import { applyAttributes, attributesOf, ownIds } from '../../host/atomic-file.ts';
 import { copyAttributes, extendedAttributesOf, refuseSeals } from '../../host/extended-attributes.ts';
-import { fingerprintOf } from '../../host/file-fingerprint.ts';
+import { fingerprintOf } from '../../host/file-hash.ts';
+import { withFile } from '../../host/read-if-there.ts';
 import { requireSameAttributes } from '../backup/file-backup.ts';
 
 /**

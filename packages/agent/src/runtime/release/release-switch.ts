@@ -1,17 +1,9 @@
 import { lchown, lstat, lutimes, mkdir, open, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { nullOn } from '../../errors/agent-error.ts';
-import {
-  applyAttributes,
-  attributesOf,
-  removeDurably,
-  renameDurably,
-  syncFolder,
-  tempBeside,
-  withFile,
-} from '../../host/atomic-file.ts';
-import { HostError, isDiskFull } from '../../host/host-error.ts';
-import { linkTextOf } from '../../host/read-if-there.ts';
+import { applyAttributes, attributesOf, removeDurably, renameDurably, syncFolder, tempBeside } from '../../host/atomic-file.ts';
+import { isDiskFull, HostError } from '../../host/host-error.ts';
+import { linkTextOf, withFile } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { keptFor } from '../../host/reserve-access.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';

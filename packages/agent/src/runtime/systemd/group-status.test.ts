@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
-import { groupStatus } from './group-status.ts';
+import { type RuntimeStatus } from '../contract/runtime-adapter.ts';
+import { groupStatus } from './unit-group.ts';
 import { serviceIn } from './unit-status.ts';
 
 type Changes = Partial<RuntimeStatus>;

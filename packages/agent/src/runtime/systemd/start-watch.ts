@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ProcessIdentity } from '../../host/process-table.ts';
-import { restartedBy, type StartVerdict, startFailed } from '../service/error-line.ts';
+import { type ProcessIdentity } from '../../host/process-table.ts';
+import { type StartOptions } from '../contract/runtime-adapter.ts';
+import { startFailed, restartedBy, type StartVerdict } from '../service/error-line.ts';
 import { describeEnd, type UnitView } from './unit-properties.ts';
 
 const POLL_MS = 200;
@@ -83,14 +84,9 @@ export class StartEvaluator {
   }
 }
 
-interface StartWatchOptions {
-  readonly stableMs: number;
-  readonly toleratedRestarts: number;
+interface StartWatchOptions extends Required<StartOptions> {
   /** `conditionCheckedAt` of the unit before it was started. */
   readonly conditionsCheckedBefore: number;
-  readonly signal: AbortSignal;
-  /** When the signal aborts, let an activating unit continue, and give an active one its stable time. */
-  readonly leaveActivating: boolean;
   readonly startAgain: () => Promise<void>;
   /** The log line that best explains why the node exited. It goes into the error message. */
   readonly errorLine: () => Promise<string | undefined>;

@@ -1,4 +1,4 @@
-import type { FileHashes } from '../../host/file-hash.ts';
+import { type FileHashes } from '../../host/file-hash.ts';
 import { isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
@@ -9,14 +9,13 @@ import { Hold } from './hold.ts';
 import { requireLinger } from './manager-scope.ts';
 import { type StartSample, watchStart } from './start-watch.ts';
 import { StopGuard } from './stop-guard.ts';
-import type { Systemctl } from './systemctl.ts';
-import { refusalOf, warningsOf } from './unit-checks.ts';
-import { UnitEnd } from './unit-end.ts';
+import { type Systemctl } from './systemctl.ts';
+import { UnitControl } from './unit-control.ts';
 import { exitByJournal, exitOf, type UnitEvent, UnitLog } from './unit-log.ts';
 import { UnitNeighbours } from './unit-neighbours.ts';
 import { isActivating, type UnitView, wantedRunning } from './unit-properties.ts';
-import type { UnitSettings } from './unit-settings.ts';
-import { type StatusSample, UnitStatusReader } from './unit-status.ts';
+import { type UnitSettings, refusalOf, warningsOf } from './unit-settings.ts';
+import { type StatusSample } from './unit-status.ts';
 
 const QUEUE_TIMEOUT_MS = 60_000;
 
@@ -53,8 +52,7 @@ export class SystemdService {
   readonly #guard: StopGuard;
   readonly #neighbours: UnitNeighbours;
   readonly #log: UnitLog;
-  readonly #looks: UnitStatusReader;
-  readonly #end: UnitEnd;
+  readonly #control: UnitControl;
   readonly #node: NodeProcessTracker;
   #journalRead: { readonly changed: number; readonly event: UnitEvent | null } | null = null;
 
@@ -69,8 +67,8 @@ export class SystemdService {
     this.#guard = new StopGuard(unit, systemctl);
     this.#neighbours = new UnitNeighbours(unit, systemctl, `${this.#hold.path}.neighbours`);
     this.#log = new UnitLog(unit, systemctl.scope);
-    this.#looks = new UnitStatusReader(unit, systemctl, where.childrenStay);
-    this.#end = new UnitEnd(this.#looks, systemctl);
+    this.#control = new UnitControl(unit, systemctl, where.childrenStay);
+
     this.#node = new NodeProcessTracker(where, hashes);
   }
 
@@ -81,7 +79,7 @@ export class SystemdService {
   async prepare(): Promise<void> {
     requireLinger(this.#systemctl.scope);
     if (await this.#hold.lay()) await this.#systemctl.daemonReload();
-    const { found, settings } = await this.#looks.lookAtSettings();
+    const { found, settings } = await this.#control.lookAtSettings();
     requireSupported(this.unit, settings);
     if (found.state === 'running') await this.#guard.lower(found.view);
   }
@@ -94,7 +92,7 @@ export class SystemdService {
 
   /** Checks before the stop for anything that would block the start. @throws RuntimeError with the reason */
   async requireReady(): Promise<void> {
-    const { found, settings } = await this.#looks.lookAtSettings();
+    const { found, settings } = await this.#control.lookAtSettings();
     const { view, state, processes } = found;
     requireSupported(this.unit, settings);
     // A node that stays stopped cannot conflict with another instance.
@@ -104,11 +102,11 @@ export class SystemdService {
   }
 
   async warnings(): Promise<string[]> {
-    return warningsOf(this.unit, await this.#looks.settings(), this.#where.installPath);
+    return warningsOf(this.unit, await this.#control.settings(), this.#where.installPath);
   }
 
   async status(): Promise<RuntimeStatus> {
-    const found = await this.#looks.look();
+    const found = await this.#control.look();
     const { view, processes, state } = found;
     const { main, node, installedChecksum } = await this.#observe(found);
     const held = await this.#hold.isSet();
@@ -133,12 +131,12 @@ export class SystemdService {
   }
 
   async processes(): Promise<readonly ProcessIdentity[]> {
-    return (await this.#looks.look()).processes;
+    return (await this.#control.look()).processes;
   }
 
   async hold(): Promise<void> {
     if (await this.#hold.lay()) await this.#systemctl.daemonReload();
-    const { processes } = await this.#looks.look();
+    const { processes } = await this.#control.look();
     await this.#hold.set(processes);
     await this.#hold.requireVisible(this.#systemctl);
   }
@@ -151,7 +149,7 @@ export class SystemdService {
     const { signal, stableMs, toleratedRestarts = 0, leaveActivating = false } = options;
     // These run in parallel to save downtime. The reset changes nothing that is read from the poll.
     const reset = this.#systemctl.resetFailed(this.unit, signal);
-    const [found] = await Promise.all([this.#looks.look(), reset]);
+    const [found] = await Promise.all([this.#control.look(), reset]);
     this.#node.reset();
     await this.#launchUnlessBegun(found, signal);
     const reached = await watchStart(this.unit, () => this.#startLook(), {
@@ -174,36 +172,36 @@ export class SystemdService {
   async queueStart(): Promise<void> {
     const signal = AbortSignal.timeout(QUEUE_TIMEOUT_MS);
     await this.#systemctl.resetFailed(this.unit, signal);
-    const found = await this.#looks.look();
+    const found = await this.#control.look();
     this.#node.reset();
     await this.#launchUnlessBegun(found, signal);
     await this.#neighbours.queueStarts();
   }
 
   async stop(signal: AbortSignal): Promise<void> {
-    const { found, settings } = await this.#looks.lookAtSettings();
+    const { found, settings } = await this.#control.lookAtSettings();
     if (found.state === 'stopped') {
       if (await this.#hasCrashed(found)) await this.#guard.raise(settings); // for the start that follows
       return;
     }
     await this.#neighbours.remember(settings);
     await this.#guard.raise(settings);
-    await this.#end.stop(found, signal);
+    await this.#control.stop(found, signal);
   }
 
   /** Raises the guard ahead of the stop, because it takes a daemon-reload. */
   async expectStop(isExpected: boolean): Promise<void> {
-    await (isExpected ? this.#guard.raise(await this.#looks.settings()) : this.confirm());
+    await (isExpected ? this.#guard.raise(await this.#control.settings()) : this.confirm());
   }
 
   /** Lowers the guard of a unit that was still activating when its start was handed over. */
   async confirm(): Promise<void> {
-    const { view, state } = await this.#looks.look();
+    const { view, state } = await this.#control.look();
     if (state === 'running') await this.#guard.lower(view);
   }
 
   async waitUntilGone(signal: AbortSignal): Promise<void> {
-    await this.#end.untilGone(await this.#hold.livingProcesses(), signal);
+    await this.#control.untilGone(await this.#hold.livingProcesses(), signal);
   }
 
   reloadDaemon(): Promise<void> {
@@ -211,7 +209,7 @@ export class SystemdService {
   }
 
   async logTail(maxLines: number): Promise<string[]> {
-    const { view } = await this.#looks.look();
+    const { view } = await this.#control.look();
     return this.#log.tail(maxLines, view.invocationId);
   }
 
@@ -234,7 +232,7 @@ export class SystemdService {
   /** Restarts a unit that hit its start limit while the chain still tolerates more restarts. */
   async #startAgain(signal: AbortSignal): Promise<void> {
     await this.#systemctl.resetFailed(this.unit, signal);
-    await this.#requireFence(await this.#looks.look());
+    await this.#requireFence(await this.#control.look());
     await this.#order(signal);
   }
 
@@ -264,7 +262,7 @@ export class SystemdService {
   }
 
   async #startLook(): Promise<StartSample> {
-    const found = await this.#looks.look();
+    const found = await this.#control.look();
     const { view, processes } = found;
     const { main, node } = await this.#observe(found);
     const worker = node.process && main && isSameProcess(node.process, main) ? null : node.process;

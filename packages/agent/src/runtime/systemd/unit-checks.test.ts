@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { refusalOf } from './unit-checks.ts';
-import { parseSettings } from './unit-settings.ts';
+import { parseSettings, refusalOf } from './unit-settings.ts';
 import { readProperties } from './unit-values.ts';
 
 const settings = (lines: string) => parseSettings(readProperties(lines));

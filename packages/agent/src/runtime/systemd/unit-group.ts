@@ -1,7 +1,6 @@
 import { removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { isMeantToRun, RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
-import { groupStatus } from './group-status.ts';
+import { RuntimeError, type RuntimeStatus, type StartOptions, isMeantToRun } from '../contract/runtime-adapter.ts';
 import type { SystemdService } from './systemd-service.ts';
 
 /**
@@ -177,4 +176,27 @@ function remembered(service: SystemdService): Promise<string | null> {
 
 async function forget(service: SystemdService): Promise<void> {
   if ((await remembered(service)) !== null) await removeDurably(recordOf(service));
+}
+
+
+/** The status of a component from those of its own unit and of the other units that run its release. */
+export function groupStatus(own: RuntimeStatus, others: readonly RuntimeStatus[]): RuntimeStatus {
+  const all = [own, ...others];
+  const anyHeld = all.some(({ held }) => held);
+  const isPartlyStopped = others.some(
+    ({ state }) => state === 'stopping' || (own.state === 'stopped' && state !== 'stopped'),
+  );
+  const state = anyHeld && isPartlyStopped ? 'stopping' : own.state;
+  const running = [own, ...others.filter((other) => other.state === 'running')];
+  const notOnInstalled = running.find(({ runningChecksum }) => runningChecksum !== own.installedChecksum);
+  return {
+    ...own,
+    state,
+    // "Stopped and held" must mean that none can start, and "running and not held" that none is kept from it.
+    held: state === 'stopped' ? own.held : anyHeld,
+    restarts: all.reduce((sum, { restarts }) => sum + restarts, 0),
+    runningChecksum: (notOnInstalled ?? own).runningChecksum,
+    crashed: own.crashed === true || (own.wantedRunning && others.some(({ crashed }) => crashed)),
+    activating: all.some(({ activating }) => activating),
+  };
 }

@@ -1,14 +1,14 @@
+import { type ProcessIdentity, allPids, executableOf, readProcess } from '../../host/process-table.ts';
+import { RuntimeError, type RuntimeStatus } from '../contract/runtime-adapter.ts';
+import { type Systemctl } from './systemctl.ts';
+import { type UnitView, unitState } from './unit-properties.ts';
+import { type UnitSettings } from './unit-settings.ts';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { followLinks } from '../../host/atomic-file.ts';
-import { allPids, executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 import { NOT_THERE } from '../../host/read-if-there.ts';
-import { RuntimeError, type RuntimeStatus } from '../contract/runtime-adapter.ts';
-import type { Systemctl } from './systemctl.ts';
-import { type UnitView, unitState } from './unit-properties.ts';
-import type { UnitSettings } from './unit-settings.ts';
 
 /** Where the tree of control groups may be mounted: unified, hybrid, and the named hierarchy of cgroup v1. */
 const CGROUP_ROOTS = ['/sys/fs/cgroup', '/sys/fs/cgroup/unified', '/sys/fs/cgroup/systemd'];
@@ -23,24 +23,24 @@ export interface StatusSample {
 /** Reads the state of one unit, and reports when it cannot be managed. */
 export class UnitStatusReader {
   readonly unit: string;
-  readonly #systemctl: Systemctl;
+  protected readonly systemctl: Systemctl;
   readonly #childrenStay: boolean;
 
   /** @param childrenStay only the main process counts as the unit's */
   constructor(unit: string, systemctl: Systemctl, childrenStay = false) {
     this.unit = unit;
     this.#childrenStay = childrenStay;
-    this.#systemctl = systemctl;
+    this.systemctl = systemctl;
   }
 
   /** @throws RuntimeError `unit_not_loaded` | `systemd_unreachable` */
   async look(): Promise<StatusSample> {
-    return this.#lookOf(await this.#systemctl.show(this.unit));
+    return this.#lookOf(await this.systemctl.show(this.unit));
   }
 
   /** The unit's state and settings. @throws RuntimeError `unit_not_loaded` | `systemd_unreachable` */
   async lookAtSettings(): Promise<{ found: StatusSample; settings: UnitSettings }> {
-    const { view, settings } = await this.#systemctl.showWhole(this.unit);
+    const { view, settings } = await this.systemctl.showWhole(this.unit);
     return { found: await this.#lookOf(view), settings };
   }
 
@@ -56,7 +56,7 @@ export class UnitStatusReader {
   }
 
   async settings(): Promise<UnitSettings> {
-    const [settings] = await this.#systemctl.settings([this.unit]);
+    const [settings] = await this.systemctl.settings([this.unit]);
     if (settings === undefined) throw this.#notLoaded('unknown');
     return settings;
   }

@@ -1,4 +1,3 @@
-/** The nodes here are stand-ins with the answers of each client's documentation and source. */
 import { PRESETS, type PresetName } from '@hoodcloud/contracts/presets/presets';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -6,7 +5,8 @@ import { presetSource } from '../../testing/preset-source.ts';
 import { polkadotReader } from '../polkadot-reader.ts';
 import { type SigningReader, type SigningReading, TurnLog } from '../signing-reader.ts';
 import { solanaReader } from '../solana-reader.ts';
-import { READERS } from './readers.ts';
+import { READERS } from './signing-watch.ts';
+/** The nodes here are stand-ins with the answers of each client's documentation and source. */
 
 let server: JsonServer;
 /** By method or path. A method without a result answers that the node is behind. */

@@ -1,10 +1,11 @@
+import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
 import { MAX_COMPARED_BYTES } from '../../config-edits/config-preview.ts';
 import { changedLines, shortened, unifiedDiff } from '../../config-edits/line-diff.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
-import type { ActionParams, ConfigFileToWrite } from '../executor/action.ts';
+import { type ActionParams, type ConfigFileToWrite } from '../executor/action.ts';
 import { editsToRevert } from './edited-configs.ts';
 
 /** Content on the host that no upgrade wrote, and that writing the whole file would lose. */
@@ -92,11 +93,7 @@ async function compare(params: ActionParams, file: ConfigFileToWrite): Promise<P
 /** Null if the content is unknown, too large or not text. */
 function textOf(content: Uint8Array | null): string | null {
   if (content === null || content.length > MAX_COMPARED_BYTES) return null;
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(content);
-  } catch {
-    return null; // the only way to fail is a byte that isn't UTF-8
-  }
+  return isUtf8(content) ? new TextDecoder().decode(content) : null;
 }
 
 async function keepDiff({ backupDir }: ActionParams, { path, index, unified, firstWrite }: Drift): Promise<string> {

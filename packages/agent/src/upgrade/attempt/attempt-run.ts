@@ -2,28 +2,28 @@ import { join } from 'node:path';
 import { fromJson } from '@bufbuild/protobuf';
 import { CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
-import type { Logger } from 'pino';
-import type { FaultPoint } from '../../host/fault-point.ts';
+import { type Logger } from 'pino';
+import { type FaultPoint } from '../../host/fault-point.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
-import { actionsOfConfirmation, actionsWith, givingWay, undoableActions } from '../actions/action-list.ts';
+import { actionsOfConfirmation, actionsWith, undoableActions, givingWay } from '../actions/action-list.ts';
 import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import { withInstallReady } from '../actions/stop-conditions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
-import { artifactFor, copiesCheckpoints, keepingPlans } from '../cosmovisor/cosmovisor-fork.ts';
-import type { Component, UpgradeAction } from '../executor/action.ts';
-import type { Execution, ExecutionOutcome, ExecutionParams, ExecutionProgress } from '../executor/executor.ts';
-import type { AttemptRecord } from '../record/attempt-record.ts';
-import type { AttemptStore } from '../record/attempt-store.ts';
+import { copiesCheckpoints, keepingPlans, artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
+import { type UpgradeAction, type Component } from '../executor/action.ts';
+import { type Execution, type ExecutionOutcome, type ExecutionParams, type ExecutionProgress } from '../executor/executor.ts';
+import { type AttemptRecord } from '../record/attempt-record.ts';
+import { type AttemptStore } from '../record/attempt-store.ts';
 import { listBackups } from '../record/backup-retention.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { Draining, type Rotation } from './draining.ts';
-import { inRollback, runErrorSteps } from './rollback-hooks.ts';
+import { runErrorSteps, inRollback } from './rollback-hooks.ts';
 import { reserveOf, withReservation } from './rollback-reserve.ts';
 
 /** The failed version's last lines, beside its backup. */
@@ -80,16 +80,7 @@ export async function runAttempt(
     onSaveFailed,
     beforeUndo: async () => {
       await keepLog(environment, component, record);
-      await runErrorSteps({
-        hooks: request.hooks,
-        progress: record.progress,
-        run: params,
-        save: () => store.save(record).catch(onSaveFailed),
-        onProgress: (action, note) =>
-          onProgress({ actionIndex: actions.length, action, progressPct: 0, phase: 'ROLLBACKING', note }),
-        faultPoint,
-        now,
-      });
+      await runErrorSteps(execution, hooks);
     },
     onProgress,
     faultPoint,
@@ -105,17 +96,8 @@ export async function runAttempt(
   return outcome;
 }
 
-/** The actions that the attempt's UPGRADE goes through. */
-export async function actionsOfUpgrade(
-  component: Component,
-  record: AttemptRecord,
-  request: UpgradeRequest,
-): Promise<readonly UpgradeAction[]> {
-  return (await adapterOfActions(component, record, request))(actionsWith(request.hooks));
-}
-
 /** Adds the steps of a checkpoint. At a fork under Cosmovisor, actions are replaced by their variants. */
-async function adapterOfActions(
+export async function adapterOfActions(
   component: Component,
   record: AttemptRecord,
   request: UpgradeRequest,

@@ -1,37 +1,25 @@
-import { fromJson } from '@bufbuild/protobuf';
-import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
-import { runVendorCommand, type VendorRun } from '../actions/vendor-hook.ts';
+import { runVendorCommand } from '../actions/vendor-hook.ts';
 import type { UpgradeAction } from '../executor/action.ts';
-import type { AttemptProgress, StepEntry } from '../executor/attempt-progress.ts';
+import type { StepEntry } from '../executor/attempt-progress.ts';
 import { withinBudget } from '../executor/time-limit.ts';
-import type { AttemptRecord } from '../record/attempt-record.ts';
+import { type AttemptRecord, payloadOf } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
+import type { Execution } from '../executor/executor.ts';
 
-/** The parts of an execution that `on_error` hooks need. */
-export interface ErrorSteps {
-  readonly hooks: readonly VendorHook[];
-  readonly progress: AttemptProgress;
-  readonly run: Omit<VendorRun, 'signal' | 'onProgress'>;
-  /** Saves the record durably. Must not reject, because a failed write must not block the undo. */
-  readonly save: () => Promise<void>;
-  readonly onProgress: (step: StepEntry['name'], note: string) => void;
-  readonly faultPoint: (name: string) => Promise<void>;
-  readonly now: () => number;
-}
 
 /**
  * Runs the `on_error` hooks before the undo, in order and once per attempt. A failing hook is recorded with its step,
  * and stops neither the other hooks nor the undo.
  */
-export async function runErrorSteps(steps: ErrorSteps): Promise<void> {
-  for (const hook of steps.hooks.filter(({ at }) => at === 'on_error')) await runOnce(steps, hook);
+export async function runErrorSteps(execution: Execution, hooks: readonly VendorHook[]): Promise<void> {
+  for (const hook of hooks.filter(({ at }) => at === 'on_error')) await runOnce(execution, hook);
 }
 
-async function runOnce(steps: ErrorSteps, hook: VendorHook): Promise<void> {
-  const { progress, now, save, faultPoint } = steps;
+async function runOnce(execution: Execution, hook: VendorHook): Promise<void> {
+  const { progress, now, faultPoint } = execution; const save = (): Promise<void> => execution.save().catch(execution.onSaveFailed);
   const name = hookStepName(hook);
   const found = progress.steps.find((step) => step.name === name);
   if (found !== undefined && found.state !== 'intended') return;
@@ -40,7 +28,7 @@ async function runOnce(steps: ErrorSteps, hook: VendorHook): Promise<void> {
   await save();
   await faultPoint(`before:${name}`);
   try {
-    await perform(steps, hook, found !== undefined);
+    await perform(execution, hook, found !== undefined);
     entry.state = 'executed';
   } catch (error) {
     // No error from a hook or its runner may keep the node down.
@@ -52,14 +40,14 @@ async function runOnce(steps: ErrorSteps, hook: VendorHook): Promise<void> {
 }
 
 /** @param inDoubt an agent died while it ran */
-async function perform({ run, onProgress, faultPoint }: ErrorSteps, hook: VendorHook, inDoubt: boolean): Promise<void> {
+async function perform(execution: Execution , hook: VendorHook, inDoubt: boolean): Promise<void> { const { params: run, actions, onProgress, faultPoint } = execution;
   const name = hookStepName(hook);
   await withinBudget(name, hook.timeoutMs + HOOK_END_MS, async (signal) => {
     if (inDoubt) await run.runtime.hooks.end(hook.name);
     if (inDoubt && !hook.repeatable)
       throw new Error(`the agent exited while ${name} was running, and the hook is not marked repeatable`);
     void faultPoint(`during:${name}`);
-    const report = (_: number, note: string) => onProgress(name, note);
+    const report = (_: number, note: string) => onProgress({ actionIndex: actions.length, action: name, progressPct: 0, phase: 'ROLLBACKING', note });
     await runVendorCommand(hook, hook.command, { ...run, signal, onProgress: report }, 'step');
   });
 }
@@ -101,15 +89,12 @@ export function inRollback(
 
 /** After an earlier rollback or undo, the old version has run on the data, and the binary that an undo needs is gone. */
 async function wasUndone(record: AttemptRecord, store: AttemptStore): Promise<boolean> {
-  const upgrade = undoneBy(record);
+  const upgrade = payloadOf(record).undoesAttemptId;
   if (upgrade === '') return false;
   return (await store.list()).some((other) =>
     other.attemptId === upgrade
       ? other.outcome === 'rolled_back'
-      : other.outcome === 'completed' && undoneBy(other) === upgrade,
+      : other.outcome === 'completed' && payloadOf(other).undoesAttemptId === upgrade,
   );
 }
 
-function undoneBy({ payload }: AttemptRecord): string {
-  return fromJson(UpgradePayloadSchema, payload).undoesAttemptId;
-}

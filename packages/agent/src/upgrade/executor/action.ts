@@ -1,9 +1,9 @@
-import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
-import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
-import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
-import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
-import type { ComponentProbes } from '../../probes/component-probes.ts';
-import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import { type HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
+import { type UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
+import { type FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import { type ComponentProbes } from '../../probes/component-probes.ts';
+import { type RuntimeAdapter, type RuntimeStatus, type WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import { type Checkpoints } from '../../checkpoint/checkpoints.ts';
 
 /** A config that was edited on the host since the agent last wrote it, or that the agent never wrote. */
 export interface ConfigDrift {
@@ -150,16 +150,13 @@ export interface ActionBudgets {
   readonly toleratedRestarts: number;
 }
 
-export interface BeforeState {
+export interface BeforeState
+  extends Pick<RuntimeStatus, 'mainPid' | 'mainPidStartedAt' | 'installedChecksum' | 'runningChecksum'> {
   readonly wantedRunning: boolean;
   /**
    * It had crashed or was crash-looping, so an undo cannot be expected to get it running. Absent in records of 0.1.0.
    */
   readonly crashed?: boolean;
-  readonly mainPid: number | null;
-  readonly mainPidStartedAt: number | null;
-  readonly installedChecksum: string | null;
-  readonly runningChecksum: string | null;
 }
 
 export function configPathsOf({ configFiles }: Pick<ActionParams, 'configFiles'>): string[] {

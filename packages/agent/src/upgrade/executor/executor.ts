@@ -1,16 +1,10 @@
 import { phaseOfStep, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { describeError } from '../../errors/agent-error.ts';
-import type { DiskReserve } from '../../host/disk-reserve.ts';
-import type { FaultPoint } from '../../host/fault-point.ts';
+import { type DiskReserve } from '../../host/disk-reserve.ts';
 import { isDiskFull, isDiskTrouble } from '../../host/host-error.ts';
-import type { ActionParams, UpgradeAction } from './action.ts';
-import {
-  type AttemptFailure,
-  type AttemptProgress,
-  type StepEntry,
-  type StepState,
-  wentAllTheWay,
-} from './attempt-progress.ts';
+import { type FaultPoint } from '../../host/fault-point.ts';
+import { type ActionParams, type UpgradeAction } from './action.ts';
+import { type AttemptFailure, type AttemptProgress, type StepEntry, type StepState, wentAllTheWay } from './attempt-progress.ts';
 import { withinBudget } from './time-limit.ts';
 
 export type ExecutionOutcome = 'completed' | 'rolled_back' | 'failed_rollback';
@@ -223,11 +217,7 @@ function paramsOf(execution: Execution, action: UpgradeAction, signal: AbortSign
 }
 
 async function saveDuringRollback({ save, onSaveFailed }: Execution): Promise<void> {
-  try {
-    await save();
-  } catch (error) {
-    onSaveFailed(error); // a full disk must not keep a node down, and repeating an undo is safe
-  }
+  await save().catch(onSaveFailed); // a full disk must not keep a node down, and repeating an undo is safe
 }
 
 function entryOf({ progress }: Execution, action: UpgradeAction): StepEntry | undefined {

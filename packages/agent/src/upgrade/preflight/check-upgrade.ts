@@ -2,10 +2,11 @@ import { toJson } from '@bufbuild/protobuf';
 import { type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { describeError } from '../../errors/agent-error.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
-import { actionsOfUpgrade, paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
+import { actionsWith } from '../actions/action-list.ts';
+import { adapterOfActions, paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { forkWarnings, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
-import type { ActionParams, Component, Findings } from '../executor/action.ts';
+import { type ActionParams, type Findings, type Component } from '../executor/action.ts';
 import { isFolder } from '../record/backup-retention.ts';
 import { readPayload } from '../record/upgrade-request.ts';
 
@@ -40,13 +41,7 @@ export async function checkUpgrade(
   };
   await collect(async () => {
     const request = readPayload(upgrade);
-    const command = {
-      commandId: '',
-      deadlineAtMs: 0,
-      request,
-      component,
-      payload: toJson(UpgradePayloadSchema, upgrade),
-    };
+    const command = { request, component, payload: toJson(UpgradePayloadSchema, upgrade) };
     const begun = await beginAttempt(command, environment.now());
     const cosmovisor = await cosmovisorOf(component.runtime);
     // Surveying would create Cosmovisor's directory for releases. Without it no release can be in the way.
@@ -60,7 +55,8 @@ export async function checkUpgrade(
       learn: () => undefined,
       onProgress: () => undefined,
     };
-    for (const { check, isAlreadyDone } of await actionsOfUpgrade(component, record, request)) {
+    const adapted = await adapterOfActions(component, record, request);
+    for (const { check, isAlreadyDone } of adapted(actionsWith(request.hooks))) {
       if (check !== undefined) await collect(async () => ((await isAlreadyDone(params)) ? {} : check(params)));
     }
     if (request.isFork) found.notes.push(...(await forkWarnings(component.runtime, signal)));

@@ -1,6 +1,6 @@
 import { hookPointOf, isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
-import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
-import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
+import { type ConfigValue, type FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import { type RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import { actionsWith } from '../actions/action-list.ts';
 import { readDocument } from '../actions/edited-configs.ts';
 import { startNode } from '../actions/start-node.ts';
@@ -8,11 +8,11 @@ import { stopNode } from '../actions/stop-node.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { Draining } from '../attempt/draining.ts';
-import type { Component, UpgradeAction } from '../executor/action.ts';
-import type { AttemptFailure } from '../executor/attempt-progress.ts';
-import type { Execution } from '../executor/executor.ts';
-import type { AttemptCommand } from '../record/attempt-command.ts';
-import type { AttemptRecord } from '../record/attempt-record.ts';
+import { type UpgradeAction, type Component } from '../executor/action.ts';
+import { type AttemptFailure } from '../executor/attempt-progress.ts';
+import { type Execution } from '../executor/executor.ts';
+import { type AttemptCommand } from '../record/attempt-command.ts';
+import { type AttemptRecord } from '../record/attempt-record.ts';
 import { recordedRequest } from '../record/upgrade-request.ts';
 
 /** One key of a config to change. */
@@ -34,7 +34,7 @@ export async function beginRestart(
   { component, payload, request }: Pick<AttemptCommand, 'component' | 'payload' | 'request'>,
   change: KeyChange,
 ): Promise<Restart> {
-  const record = await beginAttempt({ component, payload, request, commandId: '', deadlineAtMs: 0 }, now());
+  const record = await beginAttempt({ component, payload, request }, now());
   record.progress.installedChecksum = record.before.installedChecksum;
   return { ...change, record };
 }
@@ -59,13 +59,13 @@ export async function runRestart(
   const first = actionsWith(hooks).filter(({ name }) => hookPointOf(name) !== null);
   const isUp = record.before.wantedRunning && !record.before.crashed;
   const execution: Execution = {
+    ...UNRECORDED,
     actions: isUp ? [...first, editAction(restart), stopNode, startNode] : [editAction(restart)],
     params: await paramsOfAttempt(environment, component, record, request),
     progress: record.progress,
     save,
     onSaveFailed: (error) => environment.log.error({ err: error }, 'the progress of a restart could not be written'),
-    beforeUndo: async () => undefined,
-    onProgress: () => undefined,
+
     faultPoint: environment.faultPoint,
     now: environment.now,
   };

@@ -1,16 +1,15 @@
 import { createHash, type Hash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { AgentError } from '../../../errors/agent-error.ts';
-import type { FileAttributes } from '../../../host/atomic-file.ts';
+import { type FileAttributes } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { partBeside, writePartFile, writeWhole } from '../../../host/part-file.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import type { DownloadAnswer, DownloadPolicy } from './download-policy.ts';
-import { type Backoff, DEFAULT_BACKOFF, openDownload, RangeRefused, waitBeforeTry } from './download-request.ts';
+import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry, downloadFailed, givenUp, openDownload, RangeRefused } from './download-request.ts';
+import { type DownloadAnswer, type DownloadPolicy } from './download-policy.ts';
 
 export interface Download extends DownloadPolicy {
   readonly url: string;
@@ -135,7 +134,7 @@ async function receive(download: Download, file: FileHandle, begun: Arrived, may
       if (download.signal.aborted) throw tooLate(download, error);
       fruitless = mayJoin && arrived.bytes > before ? 1 : fruitless + 1;
       if (error instanceof RangeRefused) arrived = nothingArrived();
-      if (fruitless >= backoff.fruitlessTries) throw givenUp(download, fruitless, error);
+      if (fruitless >= backoff.fruitlessTries) throw givenUp(download.url, fruitless, error);
       if (!(await waitBeforeTry(fruitless, backoff, error, download.signal))) throw tooLate(download, error);
     }
   }
@@ -198,20 +197,8 @@ function requireChecksum(download: Download, arrived: Arrived): void {
   );
 }
 
-function tooLate(download: Download, last: Error): RuntimeError {
-  return new RuntimeError(
-    'download_failed',
-    `${basename(download.target)} could not be downloaded from ${maskUrls(download.url)} in time; last error: ${networkErrorText(last)}`,
-    { cause: last },
-  );
-}
-
-function givenUp(download: Download, tries: number, last: Error): RuntimeError {
-  return new RuntimeError(
-    'download_failed',
-    `${maskUrls(download.url)} could not be downloaded in ${tries} tries; last error: ${networkErrorText(last)}`,
-    { cause: last },
-  );
+function tooLate({ target, url }: Download, last: Error): RuntimeError {
+  return downloadFailed(`${basename(target)} could not be downloaded from ${maskUrls(url)} in time`, last);
 }
 
 /** Errors such as ENOSPC come from the local disk and not the network, so a retry does not help. */

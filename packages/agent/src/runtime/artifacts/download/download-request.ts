@@ -3,14 +3,14 @@ import { type DownloadCredential } from '@hoodcloud/contracts/network/download-c
 import { ProxyRefusedError, startRequest } from '@hoodcloud/contracts/network/proxied-request';
 import { ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/failure-class';
-import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { assetHeaders, rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
-import { pause } from '../../../host/timers.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type DownloadAnswer, type DownloadPolicy, findCredential } from './download-policy.ts';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
+import { pause } from '../../../host/timers.ts';
 
 const MAX_REDIRECTS = 5;
 /** A transfer that receives nothing for this long is aborted and retried. */
@@ -26,7 +26,7 @@ interface DownloadRequest extends DownloadPolicy {
 }
 
 /** A temporary refusal, such as an outage or a rate limit. */
-export class DownloadRefused extends Error {
+class DownloadRefused extends Error {
   readonly retryAfterMs: number | null;
 
   constructor(message: string, retryAfterMs: number | null) {
@@ -106,7 +106,10 @@ export function requireProxySetting(url: URL): URL | null {
 }
 
 function requestError(url: URL, proxy: URL | null, error: Error): Error {
-  if (isCertificateError(error)) return badCertificate(url, error);
+  if ('code' in error && /^(CERT_|ERR_TLS_|UNABLE_TO_|SELF_SIGNED_|DEPTH_ZERO_)/.test(String(error.code))) {
+    const advice = 'fix it, or give the agent its CA with NODE_EXTRA_CA_CERTS';
+    return refused(`the certificate of ${url.host} can't be trusted (${error.message}): ${advice}`);
+  }
   if (error instanceof ProxyRefusedError) {
     return isPermanentHttpStatus(error.status, false) ? refused(error.message) : error;
   }
@@ -163,21 +166,16 @@ export function requireAllowedScheme(url: URL, allowHttpHosts: readonly string[]
   );
 }
 
-function isCertificateError(error: Error): boolean {
-  const code = 'code' in error ? String(error.code) : '';
-  return /^(CERT_|ERR_TLS_|UNABLE_TO_|SELF_SIGNED_|DEPTH_ZERO_)/.test(code);
-}
-
-function badCertificate(url: URL, cause: Error): RuntimeError {
-  return new RuntimeError(
-    'download_refused',
-    `the certificate of ${url.host} can't be trusted (${cause.message}): fix it, or give the agent its CA with NODE_EXTRA_CA_CERTS`,
-    { cause },
-  );
-}
-
 function refused(message: string): RuntimeError {
   return new RuntimeError('download_refused', maskUrls(message));
+}
+
+export function givenUp(url: string, tries: number, last: Error): RuntimeError {
+  return downloadFailed(`${maskUrls(url)} could not be downloaded in ${tries} tries`, last);
+}
+
+export function downloadFailed(what: string, last: Error): RuntimeError {
+  return new RuntimeError('download_failed', `${what}; last error: ${networkErrorText(last)}`, { cause: last });
 }
 
 /** In milliseconds. Only tries that received no new bytes count. The delay doubles up to the cap, with jitter. */

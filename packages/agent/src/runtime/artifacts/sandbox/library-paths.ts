@@ -1,7 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { withFile } from '../../../host/atomic-file.ts';
-import { namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
+import { withFile, namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
 
 const ELF64_LITTLE_ENDIAN = '\x7fELF\x02\x01';
 const [PT_LOAD, PT_DYNAMIC] = [1, 2];

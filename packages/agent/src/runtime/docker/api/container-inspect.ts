@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+
 /**
  * The fields of `GET /containers/{id}/json` and `GET /images/{id}/json` that the clone reads. The index signatures
  * cover all other fields, which are copied unchanged; dockerode's types omit much of the API. Docker treats absent,
@@ -89,4 +91,12 @@ export function shortId(id: string): string {
 export function isUnset(value: unknown): boolean {
   if (value === undefined || value === null || value === '' || value === 0 || value === false) return true;
   return typeof value === 'object' && Object.keys(value).length === 0;
+}
+
+export function same(one: unknown, other: unknown): boolean {
+  return (isUnset(one) && isUnset(other)) || isDeepStrictEqual(one, other);
+}
+
+export function nameOf(container: ContainerInspect): string {
+  return container.Name.replace(/^\//, '') || shortId(container.Id);
 }

@@ -1,12 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import {
-  type ContainerConfig,
-  type ContainerInspect,
-  type ImageInspect,
-  isUnset,
-  type Json,
-  shortId,
-} from '../api/container-inspect.ts';
+import { type ContainerConfig, type ContainerInspect, type ImageInspect, isUnset, type Json, same, shortId } from '../api/container-inspect.ts';
 
 /** Set by Docker or by the clone itself, and never copied. */
 const LEFT_OUT = new Set(['Image', 'Hostname', 'Domainname', 'ArgsEscaped']);
@@ -77,8 +70,4 @@ function without(map: Json | null | undefined, defaults: Json | null | undefined
   const isDefault = (key: string, value: unknown) =>
     defaults !== null && defaults !== undefined && key in defaults && isDeepStrictEqual(value, defaults[key]);
   return Object.fromEntries(Object.entries(map ?? {}).filter(([key, value]) => !isDefault(key, value)));
-}
-
-function same(one: unknown, other: unknown): boolean {
-  return (isUnset(one) && isUnset(other)) || isDeepStrictEqual(one, other);
 }

@@ -1,13 +1,4 @@
-import { isDeepStrictEqual } from 'node:util';
-import {
-  type ContainerInspect,
-  type Endpoint,
-  type ImageInspect,
-  isUnset,
-  type Json,
-  type MountPoint,
-  shortId,
-} from '../api/container-inspect.ts';
+import { type ContainerInspect, type Endpoint, type ImageInspect, isUnset, type Json, type MountPoint, same, shortId } from '../api/container-inspect.ts';
 
 /** A container and its image. */
 export interface Inspected {
@@ -169,10 +160,6 @@ function differences(path: string, was: unknown, is: unknown): string[] {
 
 function isMap(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function same(one: unknown, other: unknown): boolean {
-  return (isUnset(one) && isUnset(other)) || isDeepStrictEqual(one, other);
 }
 
 function became(path: string, was: unknown, is: unknown): string {

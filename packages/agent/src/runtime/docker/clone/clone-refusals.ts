@@ -1,16 +1,9 @@
-import { type ContainerInspect, type ImageInspect, shortId } from '../api/container-inspect.ts';
+import { type AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import { type ContainerInspect, type ImageInspect, nameOf } from '../api/container-inspect.ts';
 
 /** Why a container can't be replaced by a clone without losing something; `reason` is what the operator reads. */
 export interface CloneRefusal {
-  readonly code:
-    | 'auto_remove'
-    | 'being_removed'
-    | 'depended_upon'
-    | 'image_gone'
-    | 'managed_elsewhere'
-    | 'restart_policy_fixed'
-    | 'volumes_from_gone'
-    | 'writable_layer';
+  readonly code: AgentErrorCode;
   readonly reason: string;
 }
 
@@ -135,8 +128,4 @@ function lostFiles({ container, written, writableLayerLimit = WRITABLE_LAYER_LIM
 /** What a container may lose: temporary files and logs. */
 export function isTempOrLog(path: string): boolean {
   return TEMP_AND_LOG.some((folder) => path === folder || path.startsWith(`${folder}/`));
-}
-
-function nameOf(container: ContainerInspect): string {
-  return container.Name.replace(/^\//, '') || shortId(container.Id);
 }

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type Docker from 'dockerode';
 import { commandOf } from '../api/command-line.ts';
-import type { ContainerView, DockerApi } from '../api/docker-api.ts';
-import { hasStatus, saidBy } from '../api/docker-error.ts';
+import { type ContainerView, type DockerApi } from '../api/docker-api.ts';
 import { isSameComposeService, runsSameNode, sharesData, type Workload } from '../clone/same-node.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hasStatus, saidBy } from '../api/docker-error.ts';
+import type Docker from 'dockerode';
 
 /** The prefix of all the agent's labels. */
 export const LABEL_PREFIX = 'io.hoodcloud.';
@@ -97,11 +97,6 @@ async function workloadOf({ Config, Mounts, State }: ContainerView): Promise<Wor
   // If the process has exited or is hidden from the agent, only the configured command is compared.
   const actual = await readFile(`/proc/${State.Pid}/cmdline`, 'utf8').catch(() => '');
   return { mounts: Mounts, commands: [commandOf(Config), actual.split('\0').filter((word) => word !== '')] };
-}
-
-/** The container's name without Docker's leading slash. */
-export function nameOf({ Name }: ContainerView): string {
-  return Name.replace(/^\//, '');
 }
 
 /** Whether the agent created the container for this service. */

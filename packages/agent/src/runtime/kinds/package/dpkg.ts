@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errnoOf } from '../../../errors/agent-error.ts';
 import { callProgram, runCommand } from '../../../host/run-command.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import type { DpkgLock } from './dpkg-lock.ts';
+import { type DpkgLock } from './dpkg-lock.ts';
 
 const LOCK_POLL_MS = 250;
 const IS_LOCKED = /locked by another process/;
@@ -71,36 +71,21 @@ export async function installPackage(
   lock: DpkgLock,
   signal: AbortSignal,
 ): Promise<void> {
-  await changePackages('dpkg', ['--force-confdef', '--force-confold', '--install', deb], name, lock, signal);
-  // apt-mark would want the lock for itself.
-  if (isHeld) await changePackages('sh', ['-c', 'echo "$0 hold" | dpkg --set-selections', name], name, lock, signal);
-}
-
-/** Waits for the lock, which the dpkg of a killed agent may still have. */
-async function changePackages(
-  program: string,
-  args: readonly string[],
-  name: string,
-  lock: DpkgLock,
-  signal: AbortSignal,
-): Promise<void> {
-  for (;;) {
-    const { code, output } = await runCommand(
-      {
-        program,
-        args,
-        env: { ...ENVIRONMENT, ...(lock.isHeld && { DPKG_FRONTEND_LOCKED: '1' }) },
-        cwd: '/',
-        timeoutMs: NO_TIMEOUT_MS,
-      },
-      signal,
-    );
-    if (code === 0) return;
-    signal.throwIfAborted();
-    if (!IS_LOCKED.test(output)) {
-      const said = output.trim().split('\n').slice(-6).join(' ').replaceAll(/\s+/g, ' ');
-      throw new RuntimeError('package_failed', `dpkg could not install the package ${name}: ${said}`);
+  /** Waits for the lock, which the dpkg of a killed agent may still have. */
+  const change = async (program: string, args: readonly string[]): Promise<void> => {
+    for (;;) {
+      const env = { ...ENVIRONMENT, ...(lock.isHeld && { DPKG_FRONTEND_LOCKED: '1' }) };
+      const { code, output } = await runCommand({ program, args, env, cwd: '/', timeoutMs: NO_TIMEOUT_MS }, signal);
+      if (code === 0) return;
+      signal.throwIfAborted();
+      if (!IS_LOCKED.test(output)) {
+        const said = output.trim().split('\n').slice(-6).join(' ').replaceAll(/\s+/g, ' ');
+        throw new RuntimeError('package_failed', `dpkg could not install the package ${name}: ${said}`);
+      }
+      await sleep(LOCK_POLL_MS, undefined, { signal });
     }
-    await sleep(LOCK_POLL_MS, undefined, { signal });
-  }
+  };
+  await change('dpkg', ['--force-confdef', '--force-confold', '--install', deb]);
+  // apt-mark would want the lock for itself.
+  if (isHeld) await change('sh', ['-c', 'echo "$0 hold" | dpkg --set-selections', name]);
 }

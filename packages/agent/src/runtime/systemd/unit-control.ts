@@ -2,9 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isAlive, type ProcessIdentity, sendSignal } from '../../host/process-table.ts';
 import { endedOrAborted, pause } from '../../host/timers.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
-import type { Systemctl } from './systemctl.ts';
 import type { UnitView } from './unit-properties.ts';
-import type { StatusSample, UnitStatusReader } from './unit-status.ts';
+import { type StatusSample, UnitStatusReader } from './unit-status.ts';
 
 const POLL_MS = 50;
 /** Poll interval while the stop job is awaited, since its end may never be reported. */
@@ -13,15 +12,7 @@ const BESIDE_CLIENT_MS = 1_000;
 const COMMAND_ACCEPTED_MS = 30_000;
 
 /** Stops one unit and waits until all its processes have exited. Never kills. */
-export class UnitEnd {
-  readonly #looks: UnitStatusReader;
-  readonly #systemctl: Systemctl;
-
-  constructor(looks: UnitStatusReader, systemctl: Systemctl) {
-    this.#looks = looks;
-    this.#systemctl = systemctl;
-  }
-
+export class UnitControl extends UnitStatusReader {
   /** @throws RuntimeError `stop_overrun` when the signal aborts first; the stop then continues */
   async stop({ view, processes }: StatusSample, signal: AbortSignal): Promise<void> {
     // The stop is always requested, and is not cancelled when the timeout expires.
@@ -31,7 +22,8 @@ export class UnitEnd {
     } catch (error) {
       if (!signal.aborted) throw error;
       await this.#untilAsked();
-      throw this.#overrun(error);
+      const sentence = `${this.unit} has not stopped within its timeout; it is not killed and continues to shut down`;
+      throw new RuntimeError('stop_overrun', sentence, { cause: error });
     }
   }
 
@@ -39,7 +31,7 @@ export class UnitEnd {
   async untilGone(known: readonly ProcessIdentity[], signal: AbortSignal, pollMs = POLL_MS): Promise<void> {
     const asked = new Set<number>();
     for (;;) {
-      const { view, state, processes } = await this.#looks.look();
+      const { view, state, processes } = await this.look();
       const alive = await Promise.all(known.map(isAlive));
       if (state === 'stopped' && processes.length === 0 && !alive.includes(true)) return;
       signal.throwIfAborted();
@@ -52,7 +44,9 @@ export class UnitEnd {
   async #untilStopped(controlGroup: string, processes: readonly ProcessIdentity[]): Promise<void> {
     const client = new AbortController();
     const ended = new AbortController();
-    const asked = this.#askToStop(client.signal);
+    const asked = this.systemctl.run('stop', this.unit, client.signal).then(({ code, stderr }) => {
+      if (code !== 0) throw new RuntimeError('stop_failed', `systemctl stop ${this.unit} failed: ${stderr.trim()}`);
+    });
     const seen = sleep(BESIDE_CLIENT_MS, undefined, { signal: ended.signal }).then(() =>
       this.untilGone(processes, ended.signal, BESIDE_CLIENT_MS),
     );
@@ -67,16 +61,10 @@ export class UnitEnd {
     }
   }
 
-  async #askToStop(signal: AbortSignal): Promise<void> {
-    const called = await this.#systemctl.run('stop', this.#looks.unit, signal);
-    if (called.code === 0) return;
-    throw new RuntimeError('stop_failed', `systemctl stop ${this.#looks.unit} failed: ${called.stderr.trim()}`);
-  }
-
   /** The timeout may expire before systemd gets the request. The unit must be stopping when an overrun is reported. */
   async #untilAsked(): Promise<void> {
     const patience = AbortSignal.timeout(COMMAND_ACCEPTED_MS);
-    while ((await this.#looks.look()).state === 'running' && !patience.aborted) await sleep(POLL_MS);
+    while ((await this.look()).state === 'running' && !patience.aborted) await sleep(POLL_MS);
   }
 
   /**
@@ -84,13 +72,8 @@ export class UnitEnd {
    * query.
    */
   async #haveEnded(controlGroup: string, known: readonly ProcessIdentity[]): Promise<boolean> {
-    const left = await this.#looks.processesOf(controlGroup, null);
+    const left = await this.processesOf(controlGroup, null);
     return left.length === 0 && !(await Promise.all(known.map(isAlive))).includes(true);
-  }
-
-  #overrun(cause: unknown): RuntimeError {
-    const sentence = `${this.#looks.unit} has not stopped within its timeout; it is not killed and continues to shut down`;
-    return new RuntimeError('stop_overrun', sentence, { cause });
   }
 }
 
