@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { type EnrollOptions } from '../app/enroll/enroll-host.ts';
+import type { EnrollOptions } from '../app/enroll/enroll-host.ts';
 import { addDiscoveryOptions, answersOf, type DiscoveryFlags } from '../discovery/discovery-options.ts';
 import { liveParts } from './host-commands.ts';
 

@@ -1,8 +1,8 @@
 import { printable } from '@hoodcloud/domain/text/printable';
-import { type Command } from 'commander';
-import { type RefreshOptions, type RefreshParts } from '../app/enroll/refresh-host.ts';
+import type { Command } from 'commander';
+import type { RefreshOptions, RefreshParts } from '../app/enroll/refresh-host.ts';
 import { addDiscoveryOptions, answersOf, type DiscoveryFlags } from '../discovery/discovery-options.ts';
-import { type NodeFlags } from './load-config.ts';
+import type { NodeFlags } from './load-config.ts';
 
 interface HostFlags extends DiscoveryFlags {
   readonly input?: boolean;

@@ -1,5 +1,5 @@
-import { type Command } from 'commander';
-import { type RollbackOptions } from '../local-cli/rollback/rollback-command.ts';
+import type { Command } from 'commander';
+import type { RollbackOptions } from '../local-cli/rollback/rollback-command.ts';
 import { processTerminal } from '../local-cli/rollback/terminal.ts';
 import { historyText } from '../local-cli/status/history-text.ts';
 import { loadConfig, loadNodeConfig, type NodeFlags } from './load-config.ts';

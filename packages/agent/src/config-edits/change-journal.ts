@@ -1,12 +1,12 @@
 import { basename, dirname, join } from 'node:path';
+import type { ConfigFormat, KeyPath } from '@hoodcloud/domain/config/config-key';
+import { applyPatch, structuredPatch } from 'diff';
+import { AgentError } from '../errors/agent-error.ts';
 import { removeDurably } from '../host/atomic-file.ts';
 import { HostError } from '../host/host-error.ts';
 import { makeListable } from '../host/listable-directory.ts';
 import { namesInFolder, readTextIfThere } from '../host/read-if-there.ts';
 import { writeJson } from '../host/record-file.ts';
-import { type ConfigFormat, type KeyPath } from '@hoodcloud/domain/config/config-key';
-import { applyPatch, structuredPatch } from 'diff';
-import { AgentError } from '../errors/agent-error.ts';
 import { ConfigDocument } from './formats/config-document.ts';
 
 /** One write of a file, with what is needed to revert it. */

@@ -1,12 +1,30 @@
 import { hostname } from 'node:os';
 import { create } from '@bufbuild/protobuf';
-import { type ChannelCredentials, type ChannelOptions, Client, credentials, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
+import {
+  type ChannelCredentials,
+  type ChannelOptions,
+  Client,
+  credentials,
+  type MethodDefinition,
+  type ServiceError,
+} from '@grpc/grpc-js';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
 import { isExcluded, ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import { type EnrollRequest, EnrollRequestSchema, type EnrollResponse, IdentifyRequestSchema, JoinRequestSchema, type JoinResponse, type NodeStanding, type ReportNodeRequest, ReportNodeRequestSchema, type ReportNodeResponse } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  type EnrollRequest,
+  EnrollRequestSchema,
+  type EnrollResponse,
+  IdentifyRequestSchema,
+  JoinRequestSchema,
+  type JoinResponse,
+  type NodeStanding,
+  type ReportNodeRequest,
+  ReportNodeRequestSchema,
+  type ReportNodeResponse,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_MESSAGE_BYTES } from '@hoodcloud/contracts/wire/message-limits';
-import { type ControlPlaneConfig } from '../config/agent-config.ts';
+import type { ControlPlaneConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import { AGENT_VERSION } from './agent-version.ts';
 

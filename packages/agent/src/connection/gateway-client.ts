@@ -1,10 +1,25 @@
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { type Client, type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
-import { type Command, type ConnectRequest, ConnectRequestSchema, type ConnectResponse, GoAway_Reason, type GovernanceQuery, type GovernanceReport, type HelloSchema, type LogQuery, type LogReport, type Preflight, type PreflightResult, type SyncVerdict, type Welcome } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  type Command,
+  type ConnectRequest,
+  ConnectRequestSchema,
+  type ConnectResponse,
+  GoAway_Reason,
+  type GovernanceQuery,
+  type GovernanceReport,
+  type HelloSchema,
+  type LogQuery,
+  type LogReport,
+  type Preflight,
+  type PreflightResult,
+  type SyncVerdict,
+  type Welcome,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
-import { type Logger } from 'pino';
+import type { Logger } from 'pino';
 import { pause } from '../host/timers.ts';
 import { plainReason } from './gateway-channel.ts';
 

@@ -1,6 +1,6 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { reconnectDelayMs } from './gateway-client.ts';
-import fc from 'fast-check';
 
 it('spreads agents over the whole window that the gateway asked for', () => {
   expect(reconnectDelayMs(0, 60_000, 0)).toBe(0);

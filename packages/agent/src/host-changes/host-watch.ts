@@ -1,12 +1,13 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Logger } from 'pino';
-import { type AgentConfig, type ComponentConfig } from '../config/agent-config.ts';
+import type { Logger } from 'pino';
+import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 import { nodeName, nodesOf } from '../config/host-nodes.ts';
 import { describeError } from '../errors/agent-error.ts';
 import { untilTick } from '../host/timers.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
-import { type HostDifference } from '../upgrade/executor/action.ts';
+import type { HostDifference } from '../upgrade/executor/action.ts';
+import { attemptInProgress } from '../upgrade/record/attempt-store.ts';
 import { differenceText, type HostChanges, serviceNames } from './host-change.ts';
 
 const LOOK_MS = 10_000;

@@ -2,8 +2,8 @@ import { fstatSync, realpathSync, statSync } from 'node:fs';
 import { type FileHandle, open, rename, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { nullOn, orNullOn } from '../errors/agent-error.ts';
-import { isDiskFull, explainingHostErrors, HostError } from './host-error.ts';
 import { copyAttributes } from './extended-attributes.ts';
+import { explainingHostErrors, HostError, isDiskFull } from './host-error.ts';
 import { linkTextOf, withFile } from './read-if-there.ts';
 import { takeSpare } from './reserve-access.ts';
 

@@ -1,7 +1,7 @@
-import { type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
-import { parseJsonPath, selectJson, numberOf, type ProbeResponse } from '@hoodcloud/domain/health/probe-value';
-import { type EndpointConfig } from '../config/probe-fields.ts';
+import { numberOf, type ProbeResponse, parseJsonPath, selectJson } from '@hoodcloud/domain/health/probe-value';
+import type { EndpointConfig } from '../config/probe-fields.ts';
 import { authorizationOf } from './authorization.ts';
 import { type Exchange, ProbeFailure, send } from './http-exchange.ts';
 

@@ -1,4 +1,4 @@
-import { type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { DEFAULT_PROBE_TIMEOUT_MS, MAX_SERIES } from '@hoodcloud/domain/health/probe-value';
 import { parseSeriesSelector, type Series } from '@hoodcloud/domain/health/series-selector';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';

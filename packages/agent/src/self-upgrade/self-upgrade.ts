@@ -1,18 +1,25 @@
 import { isSea } from 'node:sea';
 import { create } from '@bufbuild/protobuf';
-import { type Command, type CommandResult, Operation, type Preflight, type PreflightResult, PreflightResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  type Command,
+  type CommandResult,
+  Operation,
+  type Preflight,
+  type PreflightResult,
+  PreflightResultSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_BINARY_NAME, shippedAgentUrl } from '@hoodcloud/domain/release/agent-binary';
 import { phaseOfStep, UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
-import { type Logger } from 'pino';
+import type { Logger } from 'pino';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { pause } from '../host/timers.ts';
 import { copyDurably } from '../runtime/backup/file-backup.ts';
-import { type Systemctl } from '../runtime/systemd/systemctl.ts';
-import { type ExecutionProgress } from '../upgrade/executor/executor.ts';
-import { type AttemptRecord } from '../upgrade/record/attempt-record.ts';
-import { refusal, addressOf } from '../upgrade/record/attempt-result.ts';
-import { type AttemptStore } from '../upgrade/record/attempt-store.ts';
-import { type HandlerReports, type UpgradeHandler } from '../upgrade/upgrade-handler.ts';
+import type { Systemctl } from '../runtime/systemd/systemctl.ts';
+import type { ExecutionProgress } from '../upgrade/executor/executor.ts';
+import type { AttemptRecord } from '../upgrade/record/attempt-record.ts';
+import { addressOf, refusal } from '../upgrade/record/attempt-result.ts';
+import type { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import type { HandlerReports, UpgradeHandler } from '../upgrade/upgrade-handler.ts';
 import { type Handover, Handovers } from './handover.ts';
 import { UPGRADE_UNIT } from './own-component.ts';
 

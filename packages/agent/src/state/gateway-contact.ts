@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Logger } from 'pino';
+import type { Logger } from 'pino';
 import { replaceFile } from '../host/atomic-file.ts';
 import { readJsonIfIntact } from '../host/record-file.ts';
 

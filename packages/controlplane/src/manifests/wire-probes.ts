@@ -7,6 +7,7 @@ import { compileHealthExpression, metricNameOf } from './health-expression.ts';
 
 export function wireProbe(probe: ProfileProbe): Probe {
   return create(ProbeSchema, {
+    ...probe, // a field with the same name in the profile and the protocol needs no line here
     endpoint: probe.endpoint ?? 'rpc',
     method: probe.rpc ?? '',
     path: probe.get ?? '',

@@ -1,8 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type MessageInitShape } from '@bufbuild/protobuf';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import { reconnectDelayMs } from '@hoodcloud/agent/connection/gateway-client';
-import { ArtifactKind, type Command, type CommandResultSchema, type ComponentReportSchema, type ConnectResponse, Operation, Outcome, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  ArtifactKind,
+  type Command,
+  type CommandResultSchema,
+  type ComponentReportSchema,
+  type ConnectResponse,
+  Operation,
+  Outcome,
+  RuntimeType,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { AgentSession, type AgentTls } from './agent-session.ts';
 import { scriptedUpgrade, type UpgradeScript } from './upgrade-script.ts';
 

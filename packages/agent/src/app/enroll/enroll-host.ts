@@ -7,7 +7,7 @@ import { nodesOf } from '../../config/host-nodes.ts';
 import { enroll } from '../../connection/gateway-channel.ts';
 import { agentYamlText } from '../../discovery/agent-yaml.ts';
 import { describeDiscovery } from '../../discovery/discovery-text.ts';
-import { type Discovery } from '../../discovery/rules/findings.ts';
+import type { Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { removeDurably } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';

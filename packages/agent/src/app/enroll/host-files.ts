@@ -2,15 +2,15 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AgentConfig, parseAgentConfig } from '../../config/agent-config.ts';
-import { AgentError } from '../../errors/agent-error.ts';
-import { ownIds, replaceFile, removeDurably } from '../../host/atomic-file.ts';
-import { isOwnComponent } from '../../self-upgrade/own-component.ts';
 import { type NodeReport, reportNode } from '../../connection/gateway-channel.ts';
-import { type ConfigDraft } from '../../host-changes/config-draft.ts';
+import { AgentError } from '../../errors/agent-error.ts';
+import { ownIds, removeDurably, replaceFile } from '../../host/atomic-file.ts';
+import type { ConfigDraft } from '../../host-changes/config-draft.ts';
+import { isOwnComponent } from '../../self-upgrade/own-component.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { attemptInProgress } from '../../upgrade/record/attempt-store.ts';
 import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
-import { type AgentService } from './agent-service.ts';
+import type { AgentService } from './agent-service.ts';
 
 /** The address in the example that the installers put in place. */
 const EXAMPLE_ADDRESS = 'gateway.example.org:9090';

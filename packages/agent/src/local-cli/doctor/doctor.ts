@@ -1,18 +1,18 @@
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
+import { nodesOf } from '../../config/host-nodes.ts';
+import { safeLine } from '../../discovery/discovery-text.ts';
 import { describeError } from '../../errors/agent-error.ts';
+import { changesOfHost } from '../../host-changes/current-changes.ts';
+import { canChange } from '../../host-changes/host-watch.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
-import { checkBackups, checkLeftovers } from './check-leftovers.ts';
 import { checkClock, checkMembership } from './check-agent.ts';
 import { checkComponents, checkEndpoints } from './check-components.ts';
 import { checkGateway } from './check-gateway.ts';
+import { checkBackups, checkLeftovers } from './check-leftovers.ts';
 import { checkRivals } from './check-rivals.ts';
-import { type Check, type ExaminedComponent, type Finding, type Patient, trouble, ok, warning } from './finding.ts';
-import { nodesOf } from '../../config/host-nodes.ts';
-import { safeLine } from '../../discovery/discovery-text.ts';
-import { changesOfHost } from '../../host-changes/current-changes.ts';
-import { canChange } from '../../host-changes/host-watch.ts';
+import { type Check, type ExaminedComponent, type Finding, ok, type Patient, trouble, warning } from './finding.ts';
 
 const CHECKS: Readonly<Record<string, Check>> = {
   membership: checkMembership,
@@ -75,9 +75,13 @@ export function doctorText(findings: readonly Finding[]): string {
 const CHECK = 'agent.yaml';
 
 /** Compares the whole configuration with the host. @param node leaves out what concerns only other nodes */
-export async function checkHostChanges(config: AgentConfig, node?: string): Promise<readonly Finding[]> { if (!nodesOf(config).some(({ components }) => components.some(canChange))) return []; return guarded(CHECK, async () => { const { changed, added } = await changesOfHost(config);
+export async function checkHostChanges(config: AgentConfig, node?: string): Promise<readonly Finding[]> {
+  if (!nodesOf(config).some(({ components }) => components.some(canChange))) return [];
+  return guarded(CHECK, async () => {
+    const { changed, added } = await changesOfHost(config);
     const findings = [...changed, ...added]
       .filter((one) => node === undefined || (one.node ?? node) === node)
       .map(({ breaks, found, advice }) => (breaks ? trouble : warning)(CHECK, safeLine(found), safeLine(advice)));
-    return findings.length > 0 ? findings : [ok(CHECK, 'no changed service, path or port, and no new node, was found')]; });
+    return findings.length > 0 ? findings : [ok(CHECK, 'no changed service, path or port, and no new node, was found')];
+  });
 }

@@ -3,24 +3,25 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fromJson } from '@bufbuild/protobuf';
 import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { type AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
 import { type Logger, pino } from 'pino';
-import { sharedByAdapters, checkpointsFor, componentFor } from '../../components/component-adapters.ts';
-import { type AgentConfig } from '../../config/agent-config.ts';
+import { checkpointsFor, componentFor, sharedByAdapters } from '../../components/component-adapters.ts';
+import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
 import { needsDrain, standInForAgent } from '../../readiness/drain-from-command.ts';
 import { isAgentRunning, lockAgent } from '../../state/agent-lock.ts';
-import { type Rotation } from '../../upgrade/attempt/draining.ts';
+import type { Rotation } from '../../upgrade/attempt/draining.ts';
 import { AttemptStore, logQuarantine } from '../../upgrade/record/attempt-store.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { type AgreedRollback, LocalRollback, type OnRollbackProgress } from './local-rollback.ts';
-import { type RollbackPreview } from './rollback-preview.ts';
+import type { RollbackPreview } from './rollback-preview.ts';
 import { LOCAL_SOCKET, type SocketAnswer, type SocketRequest } from './socket-server.ts';
 
 /** Sends local CLI requests to the running agent over its socket. */
 class SocketClient {
-  readonly by = 'agent'; readonly #path: string;
+  readonly by = 'agent';
+  readonly #path: string;
 
   constructor(stateDir: string) {
     this.#path = join(stateDir, LOCAL_SOCKET);

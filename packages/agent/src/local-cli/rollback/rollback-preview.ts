@@ -1,11 +1,11 @@
 import { HookPoint } from '@hoodcloud/contracts/wire/agent-v1';
+import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
-import { type Component } from '../../upgrade/executor/action.ts';
+import type { Component } from '../../upgrade/executor/action.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
-import { type RollbackPlan } from './rollback-plan.ts';
+import type { RollbackPlan } from './rollback-plan.ts';
 import { checkpointPolicySince, drainHooksOf } from './rollback-request.ts';
-import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
 
 /** What a rollback would do, shown to the operator for confirmation. */
 export interface RollbackPreview {

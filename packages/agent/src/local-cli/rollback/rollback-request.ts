@@ -1,12 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { create, toJson } from '@bufbuild/protobuf';
-import { ArtifactKind, type CheckpointPolicy, type Hook, Operation, type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  ArtifactKind,
+  type CheckpointPolicy,
+  type Hook,
+  Operation,
+  type UpgradePayload,
+  UpgradePayloadSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
-import { type Component } from '../../upgrade/executor/action.ts';
-import { type AttemptCommand } from '../../upgrade/record/attempt-command.ts';
+import type { Component } from '../../upgrade/executor/action.ts';
+import type { AttemptCommand } from '../../upgrade/record/attempt-command.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
 import { readPayload, recordedRequest } from '../../upgrade/record/upgrade-request.ts';
-import { type ConfigToPutBack } from './rollback-plan.ts';
+import type { ConfigToPutBack } from './rollback-plan.ts';
 
 /** A manual rollback never expires: after any interruption, the agent resumes it at its next start. */
 const NEVER = Date.UTC(9999, 0);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { oneLine } from '@hoodcloud/domain/text/printable';
-import { type AgentConfig } from '../../config/agent-config.ts';
+import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { backupRoot } from '../../runtime/backup/backup-manifest.ts';

@@ -1,7 +1,7 @@
 import { access, constants, open } from 'node:fs/promises';
 import { errnoOf } from '../../errors/agent-error.ts';
-import { withFile, statIfThere } from '../../host/read-if-there.ts';
 import { firstBytes } from '../../host/file-type.ts';
+import { statIfThere, withFile } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { bytesAt, segmentsOf } from './sandbox/library-paths.ts';
 

@@ -1,4 +1,4 @@
-import { type Keyring, type Signers } from '@hoodcloud/contracts/signature/keyring';
+import type { Keyring, Signers } from '@hoodcloud/contracts/signature/keyring';
 import { isOpenPgpText, readOpenPgpKeys } from '@hoodcloud/domain/release/openpgp/openpgp-packets';
 import { fingerprintOf } from './signature/openpgp.ts';
 import { readHostKey, readPublicKey } from './signature/public-key.ts';

@@ -3,10 +3,27 @@ import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { AgentError } from '../../errors/agent-error.ts';
 import { RuntimeError, type SignatureSource } from '../contract/runtime-adapter.ts';
 import { type Download, downloadArtifact } from './download/artifact-download.ts';
-import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry, givenUp, openDownload, parseUrl, requireAllowedScheme, requireProxySetting } from './download/download-request.ts';
 import { type DownloadPolicy, findCredential } from './download/download-policy.ts';
+import {
+  type Backoff,
+  DEFAULT_BACKOFF,
+  givenUp,
+  openDownload,
+  parseUrl,
+  requireAllowedScheme,
+  requireProxySetting,
+  waitBeforeTry,
+} from './download/download-request.ts';
 import { requireGpgv } from './signature/gpgv.ts';
-import { readPublishedSignature, requireListed, requireSigned, requireValidSignature, type SignatureDemand, signatureDemand, type TrustedKeys } from './signature/require-signature.ts';
+import {
+  readPublishedSignature,
+  requireListed,
+  requireSigned,
+  requireValidSignature,
+  type SignatureDemand,
+  signatureDemand,
+  type TrustedKeys,
+} from './signature/require-signature.ts';
 
 const MAX_BYTES = 1024 * 1024;
 

@@ -1,17 +1,36 @@
 import { constants } from 'node:fs';
 import { copyFile, open, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { applyAttributes, attributesOf, type FileAttributes, followLinks, ownIds, removeDurably, renameDurably, syncFolder, tempBeside } from '../../host/atomic-file.ts';
-import { isDiskFull, explainingHostErrors, HostError } from '../../host/host-error.ts';
+import {
+  applyAttributes,
+  attributesOf,
+  type FileAttributes,
+  followLinks,
+  ownIds,
+  removeDurably,
+  renameDurably,
+  syncFolder,
+  tempBeside,
+} from '../../host/atomic-file.ts';
 import { copyAttributes, type ExtendedAttributes, extendedAttributesOf } from '../../host/extended-attributes.ts';
 import { type FileHashes, hashFile, hashFileIfThere } from '../../host/file-hash.ts';
 import { type RoomNeeded, requireRoom } from '../../host/free-space.ts';
+import { explainingHostErrors, HostError, isDiskFull } from '../../host/host-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { sizeOf, withFile } from '../../host/read-if-there.ts';
 import { requireReplaceable } from '../../host/replaceable.ts';
 import { keptFor } from '../../host/reserve-access.ts';
 import { identifyRelease } from '../tree/inventory.ts';
-import { BACKUP_FILE_MODE, type BackedUpContent, type BackedUpFile, type BackupManifest, checkThreeWay, readBackupManifest, unlessCorrupt, writeBackupManifest } from './backup-manifest.ts';
+import {
+  BACKUP_FILE_MODE,
+  type BackedUpContent,
+  type BackedUpFile,
+  type BackupManifest,
+  checkThreeWay,
+  readBackupManifest,
+  unlessCorrupt,
+  writeBackupManifest,
+} from './backup-manifest.ts';
 import { makePrivately } from './private-copies.ts';
 
 interface FilesToBackUp {

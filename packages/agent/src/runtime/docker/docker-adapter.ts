@@ -1,22 +1,38 @@
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followLinks } from '../../host/atomic-file.ts';
-import { type ReserveBuilder } from '../../host/disk-reserve.ts';
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { type FileHashes, fingerprintOf } from '../../host/file-hash.ts';
 import { backupRoot } from '../backup/backup-manifest.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
 import { reserveConfigs, reserveRewrite, reserveServiceFiles } from '../backup/reserve-files.ts';
-import { type HookRunner } from '../contract/hook-contract.ts';
-import { type AcquireOptions, type ArtifactHandle, type ReservedAttempt, type RuntimeAdapter, RuntimeError, type RuntimeStatus, type StartOptions, type WantedArtifact } from '../contract/runtime-adapter.ts';
+import type { HookRunner } from '../contract/hook-contract.ts';
+import {
+  type AcquireOptions,
+  type ArtifactHandle,
+  type ReservedAttempt,
+  type RuntimeAdapter,
+  RuntimeError,
+  type RuntimeStatus,
+  type StartOptions,
+  type WantedArtifact,
+} from '../contract/runtime-adapter.ts';
 import { ConfigFileAdapter } from '../files/config-file-adapter.ts';
-import { type ContainerView, type DockerApi } from './api/docker-api.ts';
-import { saveContents, reserveContainer } from './backup/complete-backup.ts';
-import { type ContainerBackup, keptBackups, readableBackup, withArgs, writeContainerBackup, keptIn } from './backup/container-backup.ts';
+import type { ContainerView, DockerApi } from './api/docker-api.ts';
+import { reserveContainer, saveContents } from './backup/complete-backup.ts';
+import {
+  type ContainerBackup,
+  keptBackups,
+  keptIn,
+  readableBackup,
+  withArgs,
+  writeContainerBackup,
+} from './backup/container-backup.ts';
 import { LegacyBackups } from './backup/legacy-backups.ts';
 import { removeStagedImage, stageImage } from './backup/saved-image.ts';
 import { noteOverwritten, savedLayerHasFiles } from './backup/saved-layer.ts';
+import type { PullBackoff } from './images/image-pull.ts';
 import { ImageHistory } from './images/image-records.ts';
-import { type PullBackoff } from './images/image-pull.ts';
 import { ImageStore } from './images/image-store.ts';
 import { NodeImages } from './images/node-images.ts';
 import { defaultDockerConfig } from './images/registry-credentials.ts';
@@ -28,7 +44,7 @@ import { ContainerHooks } from './service/container-hooks.ts';
 import { ContainerService } from './service/container-service.ts';
 import { Instances } from './service/instances.ts';
 import { ServiceRecordFile } from './service/service-record.ts';
-import { type SourceSettings } from './sources/container-sources.ts';
+import type { SourceSettings } from './sources/container-sources.ts';
 import { WrapperBuilds } from './sources/wrapper/wrapper-builds.ts';
 import { ContainerDefinition } from './swap/container-definition.ts';
 import { ContainerInstaller } from './swap/container-installer.ts';

@@ -1,39 +1,53 @@
 import { rm } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
 import { attributesOf, type FileAttributes, ownIds, renameDurably } from '../../host/atomic-file.ts';
 import { programType } from '../../host/file-type.ts';
 import { explainingHostErrors } from '../../host/host-error.ts';
 import { partBeside } from '../../host/part-file.ts';
+import { resolveLinks } from '../../host/resolve-links.ts';
 import { type ArchiveEntry, type ArchiveToRead, readMember } from '../artifacts/archive/archive-entry.ts';
 import { isDebianPackage } from '../artifacts/archive/archive-format.ts';
 import { unlessCorrupt } from '../backup/backup-manifest.ts';
 import { copyDurably, findInBackups } from '../backup/file-backup.ts';
-import { knownChecksum, type AcquireOptions, RuntimeError, type WantedArtifact, type WantedFile } from '../contract/runtime-adapter.ts';
+import {
+  type AcquireOptions,
+  knownChecksum,
+  RuntimeError,
+  type WantedArtifact,
+  type WantedFile,
+} from '../contract/runtime-adapter.ts';
 import { Fetcher, fetchedPath } from '../kinds/fetcher.ts';
 import { debOfBackup } from '../kinds/package/debian-package.ts';
 import { stagePackage } from '../kinds/package/stage-package.ts';
 import { releaseBackupsOf } from '../kinds/release-backup.ts';
-import { type ReleaseSettings } from '../kinds/release-kind.ts';
+import type { ReleaseSettings } from '../kinds/release-kind.ts';
 import { destinationOfBackup, stageBackup } from '../kinds/tree/stage-backup.ts';
 import { stageDirectory } from '../kinds/tree/stage-directory.ts';
 import { type MainFile, stageFiles } from '../kinds/tree/stage-files.ts';
 import { claimedRelease } from '../tree/inventory.ts';
-import { someOf, isDocument, isLibrary, lstatIfThere } from '../tree/tree-entry.ts';
-import { versionedRelease } from './versioned-release.ts';
-import { dirname, join, relative } from 'node:path';
 import { isSharedDirectory } from '../tree/shared-directory.ts';
-import { resolveLinks } from '../../host/resolve-links.ts';
+import { isDocument, isLibrary, lstatIfThere, someOf } from '../tree/tree-entry.ts';
+import { versionedRelease } from './versioned-release.ts';
 
 /**
  * Notices that an archive has new versions of files that are installed next to the binary. Installing only the binary
  * would then leave the node with a mix of two releases.
  */
-async function changedCompanion(archive: ArchiveToRead, entry: ArchiveEntry, member: string, { installPath, hashes }: ReleaseSettings): Promise<WantedFile[]> { const path = relative(`/${dirname(member)}`, `/${entry.name}`);
-    if (isDocument(path) || (path.startsWith('../') && !isLibrary(path))) return [];
-    const installed = join(dirname(resolveLinks(installPath)), path);
-    if (!lstatIfThere(installed)?.isFile()) return [];
-    // In /usr/local/bin, another program of the archive is a tool, or a component with rollouts of its own.
-    if (isSharedDirectory(dirname(installed)) && !isLibrary(path) && (await programType(installed)) !== null) return [];
-const isSame = (await readMember(archive, entry, null)) === (await hashes.of(installed)); return isSame ? [] : [{ path: installed, member: entry.name, url: '', checksum: '' }]; }
+async function changedCompanion(
+  archive: ArchiveToRead,
+  entry: ArchiveEntry,
+  member: string,
+  { installPath, hashes }: ReleaseSettings,
+): Promise<WantedFile[]> {
+  const path = relative(`/${dirname(member)}`, `/${entry.name}`);
+  if (isDocument(path) || (path.startsWith('../') && !isLibrary(path))) return [];
+  const installed = join(dirname(resolveLinks(installPath)), path);
+  if (!lstatIfThere(installed)?.isFile()) return [];
+  // In /usr/local/bin, another program of the archive is a tool, or a component with rollouts of its own.
+  if (isSharedDirectory(dirname(installed)) && !isLibrary(path) && (await programType(installed)) !== null) return [];
+  const isSame = (await readMember(archive, entry, null)) === (await hashes.of(installed));
+  return isSame ? [] : [{ path: installed, member: entry.name, url: '', checksum: '' }];
+}
 
 /** One acquisition of a release. */
 export interface Acquisition {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
-import { type ReserveBuilder } from '../../host/disk-reserve.ts';
+import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { fingerprintOf, pathsBelow } from '../../host/file-hash.ts';
 import { programType } from '../../host/file-type.ts';
 import { partBeside } from '../../host/part-file.ts';
@@ -11,12 +11,20 @@ import { packageOf } from '../artifacts/package-owner.ts';
 import { backupRoot } from '../backup/backup-manifest.ts';
 import { backUpFiles, requireBackupPossible } from '../backup/file-backup.ts';
 import { reserveConfigs } from '../backup/reserve-files.ts';
-import { knownChecksum, type AcquireOptions, type ArtifactHandle, type LockWait, type ReservedAttempt, RuntimeError, type WantedArtifact } from '../contract/runtime-adapter.ts';
+import {
+  type AcquireOptions,
+  type ArtifactHandle,
+  knownChecksum,
+  type LockWait,
+  type ReservedAttempt,
+  RuntimeError,
+  type WantedArtifact,
+} from '../contract/runtime-adapter.ts';
 import { findLayout } from '../cosmovisor/layout.ts';
 import { fetchedPath } from '../kinds/fetcher.ts';
 import { DebianPackage } from '../kinds/package/debian-package.ts';
 import { readReleaseBackup, releaseBackupsOf, saveOriginals } from '../kinds/release-backup.ts';
-import { type ReleaseKind, type ReleaseSettings } from '../kinds/release-kind.ts';
+import type { ReleaseKind, ReleaseSettings } from '../kinds/release-kind.ts';
 import { SingleFile } from '../kinds/single-file.ts';
 import { FileTree } from '../kinds/tree/file-tree.ts';
 import { listedPath } from '../kinds/tree/stage-files.ts';

@@ -11,7 +11,12 @@ import { bootId, executableOf, isAlive, type ProcessIdentity } from '../../host/
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { reserveServiceFiles } from '../backup/reserve-files.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
-import { type RuntimeAdapter, RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
+import {
+  type RuntimeAdapter,
+  RuntimeError,
+  type RuntimeStatus,
+  type StartOptions,
+} from '../contract/runtime-adapter.ts';
 import { FileAdapter } from '../files/file-adapter.ts';
 import type { ReleaseSettings } from '../kinds/release-kind.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
@@ -275,7 +280,6 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
   }
 
   async #writeSpec(): Promise<void> {
-    
     const {
       command,
       cwd,

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sendSignal } from '../../host/process-table.ts';
-import { plainEnvironment, type CommandEnd, runCommand } from '../../host/run-command.ts';
-import { type HookCall, type HookRunner } from '../contract/hook-contract.ts';
+import { type CommandEnd, plainEnvironment, runCommand } from '../../host/run-command.ts';
+import type { HookCall, HookRunner } from '../contract/hook-contract.ts';
 import { type HookPaths, requireAllowed, withPaths } from '../contract/hook-runner.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { systemUser } from '../service/service-identity.ts';
-import { type ProcessRuntimeConfig } from './service-files.ts';
+import type { ProcessRuntimeConfig } from './service-files.ts';
 import { processesMarked } from './service-processes.ts';
 
 /** An environment variable that identifies a hook's process and all its descendants. */

@@ -1,11 +1,11 @@
-import { readFileSync, renameSync, rmSync, statSync, writeFileSync, appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { copyFile, open, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { orNullOn } from '../../errors/agent-error.ts';
 import { isDiskFull } from '../../host/host-error.ts';
-import { type ProcessIdentity } from '../../host/process-table.ts';
+import type { ProcessIdentity } from '../../host/process-table.ts';
+import { sizeOf, withFile } from '../../host/read-if-there.ts';
 import { writeJson, writeStateJson } from '../../host/record-file.ts';
-import { copyFile, open, truncate } from 'node:fs/promises';
-import { withFile, sizeOf } from '../../host/read-if-there.ts';
 
 /** How the supervisor runs the node; written by the agent, read before each start of the node. */
 export interface ServiceSpec extends Pick<ProcessRuntimeConfig, 'command' | 'cwd' | 'env'> {

@@ -1,8 +1,15 @@
 import { lchown, lstat, lutimes, mkdir, open, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { nullOn } from '../../errors/agent-error.ts';
-import { applyAttributes, attributesOf, removeDurably, renameDurably, syncFolder, tempBeside } from '../../host/atomic-file.ts';
-import { isDiskFull, HostError } from '../../host/host-error.ts';
+import {
+  applyAttributes,
+  attributesOf,
+  removeDurably,
+  renameDurably,
+  syncFolder,
+  tempBeside,
+} from '../../host/atomic-file.ts';
+import { HostError, isDiskFull } from '../../host/host-error.ts';
 import { linkTextOf, withFile } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { keptFor } from '../../host/reserve-access.ts';

@@ -63,8 +63,9 @@ export async function readPlanAt(path: string): Promise<PlanFile | null> {
 export async function lastWriteBeside({ path }: PlanFile): Promise<number | null> {
   const directory = dirname(path);
   const names = (await namesInFolder(directory)).filter((name) => !name.startsWith('.') && !name.startsWith(PLAN_FILE));
-  const times = await Promise.all([...names, 'cs.wal/wal'].map(async (name) => (await statIfThere(join(directory, name)))?.mtimeMs ?? null));
+  const times = await Promise.all(
+    [...names, 'cs.wal/wal'].map(async (name) => (await statIfThere(join(directory, name)))?.mtimeMs ?? null),
+  );
   const known = times.filter((time) => time !== null);
   return known.length === 0 ? null : Math.max(...known);
 }
-

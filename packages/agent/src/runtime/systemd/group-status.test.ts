@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type RuntimeStatus } from '../contract/runtime-adapter.ts';
+import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
 import { groupStatus } from './unit-group.ts';
 import { serviceIn } from './unit-status.ts';
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ProcessIdentity } from '../../host/process-table.ts';
-import { type StartOptions } from '../contract/runtime-adapter.ts';
-import { startFailed, restartedBy, type StartVerdict } from '../service/error-line.ts';
+import type { ProcessIdentity } from '../../host/process-table.ts';
+import type { StartOptions } from '../contract/runtime-adapter.ts';
+import { restartedBy, type StartVerdict, startFailed } from '../service/error-line.ts';
 import { describeEnd, type UnitView } from './unit-properties.ts';
 
 const POLL_MS = 200;

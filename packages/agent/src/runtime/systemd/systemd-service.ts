@@ -1,4 +1,4 @@
-import { type FileHashes } from '../../host/file-hash.ts';
+import type { FileHashes } from '../../host/file-hash.ts';
 import { isSameProcess, type ProcessIdentity } from '../../host/process-table.ts';
 import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
@@ -9,13 +9,13 @@ import { Hold } from './hold.ts';
 import { requireLinger } from './manager-scope.ts';
 import { type StartSample, watchStart } from './start-watch.ts';
 import { StopGuard } from './stop-guard.ts';
-import { type Systemctl } from './systemctl.ts';
+import type { Systemctl } from './systemctl.ts';
 import { UnitControl } from './unit-control.ts';
 import { exitByJournal, exitOf, type UnitEvent, UnitLog } from './unit-log.ts';
 import { UnitNeighbours } from './unit-neighbours.ts';
 import { isActivating, type UnitView, wantedRunning } from './unit-properties.ts';
-import { type UnitSettings, refusalOf, warningsOf } from './unit-settings.ts';
-import { type StatusSample } from './unit-status.ts';
+import { refusalOf, type UnitSettings, warningsOf } from './unit-settings.ts';
+import type { StatusSample } from './unit-status.ts';
 
 const QUEUE_TIMEOUT_MS = 60_000;
 

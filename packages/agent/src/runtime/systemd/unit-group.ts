@@ -1,6 +1,6 @@
 import { removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
-import { RuntimeError, type RuntimeStatus, type StartOptions, isMeantToRun } from '../contract/runtime-adapter.ts';
+import { isMeantToRun, RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
 import type { SystemdService } from './systemd-service.ts';
 
 /**
@@ -177,7 +177,6 @@ function remembered(service: SystemdService): Promise<string | null> {
 async function forget(service: SystemdService): Promise<void> {
   if ((await remembered(service)) !== null) await removeDurably(recordOf(service));
 }
-
 
 /** The status of a component from those of its own unit and of the other units that run its release. */
 export function groupStatus(own: RuntimeStatus, others: readonly RuntimeStatus[]): RuntimeStatus {

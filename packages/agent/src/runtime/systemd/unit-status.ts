@@ -1,14 +1,14 @@
-import { type ProcessIdentity, allPids, executableOf, readProcess } from '../../host/process-table.ts';
-import { RuntimeError, type RuntimeStatus } from '../contract/runtime-adapter.ts';
-import { type Systemctl } from './systemctl.ts';
-import { type UnitView, unitState } from './unit-properties.ts';
-import { type UnitSettings } from './unit-settings.ts';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errnoOf } from '../../errors/agent-error.ts';
 import { followLinks } from '../../host/atomic-file.ts';
+import { allPids, executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 import { NOT_THERE } from '../../host/read-if-there.ts';
+import { RuntimeError, type RuntimeStatus } from '../contract/runtime-adapter.ts';
+import type { Systemctl } from './systemctl.ts';
+import { type UnitView, unitState } from './unit-properties.ts';
+import type { UnitSettings } from './unit-settings.ts';
 
 /** Where the tree of control groups may be mounted: unified, hybrid, and the named hierarchy of cgroup v1. */
 const CGROUP_ROOTS = ['/sys/fs/cgroup', '/sys/fs/cgroup/unified', '/sys/fs/cgroup/systemd'];

@@ -6,6 +6,7 @@ import { polkadotReader } from '../polkadot-reader.ts';
 import { type SigningReader, type SigningReading, TurnLog } from '../signing-reader.ts';
 import { solanaReader } from '../solana-reader.ts';
 import { READERS } from './signing-watch.ts';
+
 /** The nodes here are stand-ins with the answers of each client's documentation and source. */
 
 let server: JsonServer;

@@ -1,12 +1,19 @@
-import { type MessageInitShape } from '@bufbuild/protobuf';
-import { type Probe, type SigningReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import type { Probe, SigningReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { describeError } from '../../errors/agent-error.ts';
-import { type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { cometbftReader } from '../cometbft/cometbft-reader.ts';
 import { ethereumReader } from '../ethereum/ethereum-reader.ts';
 import { networkReader } from '../network-reader.ts';
 import { polkadotReader } from '../polkadot-reader.ts';
-import { type ReaderFactory, type RunningProcess, type SigningReader, type SigningReading, type SigningSource, TurnLog } from '../signing-reader.ts';
+import {
+  type ReaderFactory,
+  type RunningProcess,
+  type SigningReader,
+  type SigningReading,
+  type SigningSource,
+  TurnLog,
+} from '../signing-reader.ts';
 import { solanaReader } from '../solana-reader.ts';
 
 /** The first that recognises a component reads it. */

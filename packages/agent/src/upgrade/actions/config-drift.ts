@@ -5,7 +5,7 @@ import { changedLines, shortened, unifiedDiff } from '../../config-edits/line-di
 import { AgentError } from '../../errors/agent-error.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
-import { type ActionParams, type ConfigFileToWrite } from '../executor/action.ts';
+import type { ActionParams, ConfigFileToWrite } from '../executor/action.ts';
 import { editsToRevert } from './edited-configs.ts';
 
 /** Content on the host that no upgrade wrote, and that writing the whole file would lose. */

@@ -8,7 +8,7 @@ import { AgentError } from '../../errors/agent-error.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
 import { BeaconApi, BeaconFailure } from '../../probes/beacon-api.ts';
 import { BeaconDuties } from '../../probes/beacon-duties.ts';
-import { type ActionParams, type UpgradeAction } from '../executor/action.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { hookLogName, howItEnded, keepWords } from './vendor-hook.ts';
 
 /** Why a node may not be stopped now. */

@@ -1,14 +1,14 @@
-import { AgentError } from '../../errors/agent-error.ts';
-import { ageMs } from '../../host/process-table.ts';
-import { type RuntimeAdapter, type RuntimeStatus, isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
-import { type BeforeState, type Component } from '../executor/action.ts';
-import { type AttemptCommand } from '../record/attempt-command.ts';
-import { type AttemptRecord, goBackFromHere, newRecord } from '../record/attempt-record.ts';
 import { fromJson } from '@bufbuild/protobuf';
 import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { AgentError } from '../../errors/agent-error.ts';
+import { ageMs } from '../../host/process-table.ts';
 import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
+import { isMeantToRun, type RuntimeAdapter, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { undoableActions } from '../actions/action-list.ts';
 import { withCheckpoint } from '../actions/checkpoint-actions.ts';
+import type { BeforeState, Component } from '../executor/action.ts';
+import type { AttemptCommand } from '../record/attempt-command.ts';
+import { type AttemptRecord, goBackFromHere, newRecord } from '../record/attempt-record.ts';
 import { readPayload } from '../record/upgrade-request.ts';
 import { backupDirOf } from './attempt-run.ts';
 

@@ -4,11 +4,10 @@ import { AgentError, describeError } from '../../errors/agent-error.ts';
 import { runVendorCommand } from '../actions/vendor-hook.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import type { StepEntry } from '../executor/attempt-progress.ts';
+import type { Execution } from '../executor/executor.ts';
 import { withinBudget } from '../executor/time-limit.ts';
 import { type AttemptRecord, payloadOf } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
-import type { Execution } from '../executor/executor.ts';
-
 
 /**
  * Runs the `on_error` hooks before the undo, in order and once per attempt. A failing hook is recorded with its step,
@@ -19,7 +18,8 @@ export async function runErrorSteps(execution: Execution, hooks: readonly Vendor
 }
 
 async function runOnce(execution: Execution, hook: VendorHook): Promise<void> {
-  const { progress, now, faultPoint } = execution; const save = (): Promise<void> => execution.save().catch(execution.onSaveFailed);
+  const { progress, now, faultPoint } = execution;
+  const save = (): Promise<void> => execution.save().catch(execution.onSaveFailed);
   const name = hookStepName(hook);
   const found = progress.steps.find((step) => step.name === name);
   if (found !== undefined && found.state !== 'intended') return;
@@ -40,14 +40,16 @@ async function runOnce(execution: Execution, hook: VendorHook): Promise<void> {
 }
 
 /** @param inDoubt an agent died while it ran */
-async function perform(execution: Execution , hook: VendorHook, inDoubt: boolean): Promise<void> { const { params: run, actions, onProgress, faultPoint } = execution;
+async function perform(execution: Execution, hook: VendorHook, inDoubt: boolean): Promise<void> {
+  const { params: run, actions, onProgress, faultPoint } = execution;
   const name = hookStepName(hook);
   await withinBudget(name, hook.timeoutMs + HOOK_END_MS, async (signal) => {
     if (inDoubt) await run.runtime.hooks.end(hook.name);
     if (inDoubt && !hook.repeatable)
       throw new Error(`the agent exited while ${name} was running, and the hook is not marked repeatable`);
     void faultPoint(`during:${name}`);
-    const report = (_: number, note: string) => onProgress({ actionIndex: actions.length, action: name, progressPct: 0, phase: 'ROLLBACKING', note });
+    const report = (_: number, note: string) =>
+      onProgress({ actionIndex: actions.length, action: name, progressPct: 0, phase: 'ROLLBACKING', note });
     await runVendorCommand(hook, hook.command, { ...run, signal, onProgress: report }, 'step');
   });
 }
@@ -97,4 +99,3 @@ async function wasUndone(record: AttemptRecord, store: AttemptStore): Promise<bo
       : other.outcome === 'completed' && payloadOf(other).undoesAttemptId === upgrade,
   );
 }
-

@@ -1,20 +1,20 @@
+import { randomUUID } from 'node:crypto';
 import { basename, join } from 'node:path';
 import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
-import { type WantedArtifact, type RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
-import { type CosmovisorFork, cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
-import { isConfigInPlace } from '../actions/edited-configs.ts';
-import { type ActionParams, type UpgradeAction } from '../executor/action.ts';
-import { type AttemptCommand } from '../record/attempt-command.ts';
-import { type AttemptRecord } from '../record/attempt-record.ts';
-import { type UpgradeRequest } from '../record/upgrade-request.ts';
-import { randomUUID } from 'node:crypto';
 import { storeOf } from '../../checkpoint/saved-tree.ts';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import { isWithin } from '../../host/resolve-links.ts';
+import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import { type CosmovisorLayout, queuedPlans } from '../../runtime/cosmovisor/layout.ts';
 import { readSettings } from '../../runtime/cosmovisor/settings.ts';
+import { type CosmovisorFork, cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
+import { isConfigInPlace } from '../actions/edited-configs.ts';
 import { howItEnded } from '../actions/vendor-hook.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import type { AttemptCommand } from '../record/attempt-command.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
 import { isFolder } from '../record/backup-retention.ts';
+import type { UpgradeRequest } from '../record/upgrade-request.ts';
 
 /**
  * Adds to a new attempt what it needs for a plan under Cosmovisor; any other attempt is returned as it is.

@@ -1,9 +1,9 @@
-import { type HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
-import { type UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
-import { type FileEdit } from '../../config-edits/formats/config-syntax.ts';
-import { type ComponentProbes } from '../../probes/component-probes.ts';
-import { type RuntimeAdapter, type RuntimeStatus, type WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import { type Checkpoints } from '../../checkpoint/checkpoints.ts';
+import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
+import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
+import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
+import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import type { ComponentProbes } from '../../probes/component-probes.ts';
+import type { RuntimeAdapter, RuntimeStatus, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 
 /** A config that was edited on the host since the agent last wrote it, or that the agent never wrote. */
 export interface ConfigDrift {

@@ -1,10 +1,16 @@
 import { phaseOfStep, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { describeError } from '../../errors/agent-error.ts';
-import { type DiskReserve } from '../../host/disk-reserve.ts';
+import type { DiskReserve } from '../../host/disk-reserve.ts';
+import type { FaultPoint } from '../../host/fault-point.ts';
 import { isDiskFull, isDiskTrouble } from '../../host/host-error.ts';
-import { type FaultPoint } from '../../host/fault-point.ts';
-import { type ActionParams, type UpgradeAction } from './action.ts';
-import { type AttemptFailure, type AttemptProgress, type StepEntry, type StepState, wentAllTheWay } from './attempt-progress.ts';
+import type { ActionParams, UpgradeAction } from './action.ts';
+import {
+  type AttemptFailure,
+  type AttemptProgress,
+  type StepEntry,
+  type StepState,
+  wentAllTheWay,
+} from './attempt-progress.ts';
 import { withinBudget } from './time-limit.ts';
 
 export type ExecutionOutcome = 'completed' | 'rolled_back' | 'failed_rollback';

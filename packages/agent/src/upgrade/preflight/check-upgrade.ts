@@ -6,7 +6,7 @@ import { actionsWith } from '../actions/action-list.ts';
 import { adapterOfActions, paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { forkWarnings, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
-import { type ActionParams, type Findings, type Component } from '../executor/action.ts';
+import type { ActionParams, Component, Findings } from '../executor/action.ts';
 import { isFolder } from '../record/backup-retention.ts';
 import { readPayload } from '../record/upgrade-request.ts';
 

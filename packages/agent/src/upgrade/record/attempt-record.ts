@@ -1,11 +1,11 @@
-import { type JsonValue, fromJson } from '@bufbuild/protobuf';
+import { fromJson, type JsonValue } from '@bufbuild/protobuf';
 import { type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { type AgentOperation } from '@hoodcloud/domain/state/agent-operation';
+import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { AgentError } from '../../errors/agent-error.ts';
-import { type CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
-import { type BeforeState, type ConfigDrift } from '../executor/action.ts';
+import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+import type { BeforeState, ConfigDrift } from '../executor/action.ts';
 import { type AttemptProgress, newProgress } from '../executor/attempt-progress.ts';
-import { type ExecutionOutcome } from '../executor/executor.ts';
+import type { ExecutionOutcome } from '../executor/executor.ts';
 
 /** The host's record of one attempt: a single file, replaced atomically. */
 export interface AttemptRecord {

@@ -1,13 +1,27 @@
 import { fromJson } from '@bufbuild/protobuf';
-import { ArtifactKind, type Command, CommandType, type DataRestore, DriftPolicy, type HealthProbes, Operation, type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import {
+  ArtifactKind,
+  type Command,
+  CommandType,
+  type DataRestore,
+  DriftPolicy,
+  type HealthProbes,
+  Operation,
+  type UpgradePayload,
+  UpgradePayloadSchema,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_FILES } from '@hoodcloud/contracts/wire/message-limits';
-import { CHECKPOINT_MODES, type CheckpointPolicy, DEFAULT_CHECKPOINT_MS } from '@hoodcloud/domain/plan/checkpoint-policy';
-import { type AgentOperation } from '@hoodcloud/domain/state/agent-operation';
-import { type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
+import {
+  CHECKPOINT_MODES,
+  type CheckpointPolicy,
+  DEFAULT_CHECKPOINT_MS,
+} from '@hoodcloud/domain/plan/checkpoint-policy';
+import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
+import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { checksumOf } from '../../host/file-hash.ts';
-import { type WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import { type ActionBudgets, type ConfigFileToWrite } from '../executor/action.ts';
-import { type AttemptRecord } from './attempt-record.ts';
+import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import type { ActionBudgets, ConfigFileToWrite } from '../executor/action.ts';
+import type { AttemptRecord } from './attempt-record.ts';
 import { invalidPayload } from './invalid-payload.ts';
 import { readArtifact } from './read-artifact.ts';
 import { readConfigEdits } from './read-config-edits.ts';

@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import { isPermanentError } from '@hoodcloud/domain/attempt/failure-class';
-import { type Logger } from 'pino';
+import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
 import { pause, untilTick } from '../../host/timers.ts';
-import { type Component } from '../executor/action.ts';
+import type { Component } from '../executor/action.ts';
 import { type Activation, evaluateActivation, type NodeSight } from '../fork/activation-trigger.ts';
 import { NodeObserver } from '../fork/node-observer.ts';
 import { PlanFileWatch } from '../fork/plan-file-watch.ts';
 import { hasCosmovisorSwitched } from './cosmovisor-staging.ts';
-import { type StagedCommand, type StagedCommands } from './staged-commands.ts';
+import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 import { activationOf, hasExpired } from './staging.ts';
 
 const FAR_MS = 2_000;

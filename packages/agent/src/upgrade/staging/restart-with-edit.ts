@@ -1,6 +1,6 @@
 import { hookPointOf, isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
-import { type ConfigValue, type FileEdit } from '../../config-edits/formats/config-syntax.ts';
-import { type RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
+import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import { actionsWith } from '../actions/action-list.ts';
 import { readDocument } from '../actions/edited-configs.ts';
 import { startNode } from '../actions/start-node.ts';
@@ -8,11 +8,11 @@ import { stopNode } from '../actions/stop-node.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { Draining } from '../attempt/draining.ts';
-import { type UpgradeAction, type Component } from '../executor/action.ts';
-import { type AttemptFailure } from '../executor/attempt-progress.ts';
-import { type Execution } from '../executor/executor.ts';
-import { type AttemptCommand } from '../record/attempt-command.ts';
-import { type AttemptRecord } from '../record/attempt-record.ts';
+import type { Component, UpgradeAction } from '../executor/action.ts';
+import type { AttemptFailure } from '../executor/attempt-progress.ts';
+import { type Execution, UNRECORDED } from '../executor/executor.ts';
+import type { AttemptCommand } from '../record/attempt-command.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
 import { recordedRequest } from '../record/upgrade-request.ts';
 
 /** One key of a config to change. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { type FileHandle } from 'node:fs/promises';
-import { writeWhole } from '../../../host/part-file.ts';
+import type { FileHandle } from 'node:fs/promises';
 import { AgentError, errnoOf } from '../../../errors/agent-error.ts';
+import { writeWhole } from '../../../host/part-file.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 
 /** An archive on the disk. */

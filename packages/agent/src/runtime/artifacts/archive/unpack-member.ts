@@ -1,7 +1,7 @@
-import { type FileAttributes } from '../../../host/atomic-file.ts';
+import type { FileAttributes } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { partBeside, writePartFile } from '../../../host/part-file.ts';
-import { type EntryVisitor, readMember, requireRegularFile, archiveRefused, memberMissing } from './archive-entry.ts';
+import { archiveRefused, type EntryVisitor, memberMissing, readMember, requireRegularFile } from './archive-entry.ts';
 import { walkArchive } from './walk-archive.ts';
 
 export interface Unpacking {

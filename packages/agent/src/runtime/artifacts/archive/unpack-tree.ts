@@ -4,8 +4,16 @@ import { programType } from '../../../host/file-type.ts';
 import { requireFreeSpace } from '../../../host/free-space.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { ancestorsOf } from '../../../host/resolve-links.ts';
-import { type TreeEntry } from '../../tree/tree-entry.ts';
-import { type ArchiveEntry, type ArchiveToRead, readMember, requireRegularFile, archiveRefused, entryName, leavesFolder } from './archive-entry.ts';
+import type { TreeEntry } from '../../tree/tree-entry.ts';
+import {
+  type ArchiveEntry,
+  type ArchiveToRead,
+  archiveRefused,
+  entryName,
+  leavesFolder,
+  readMember,
+  requireRegularFile,
+} from './archive-entry.ts';
 import { ArchiveLimits } from './archive-limits.ts';
 import { walkArchive } from './walk-archive.ts';
 

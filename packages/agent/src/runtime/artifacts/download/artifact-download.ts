@@ -4,12 +4,20 @@ import { basename } from 'node:path';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { AgentError } from '../../../errors/agent-error.ts';
-import { type FileAttributes } from '../../../host/atomic-file.ts';
+import type { FileAttributes } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { partBeside, writePartFile, writeWhole } from '../../../host/part-file.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type Backoff, DEFAULT_BACKOFF, waitBeforeTry, downloadFailed, givenUp, openDownload, RangeRefused } from './download-request.ts';
-import { type DownloadAnswer, type DownloadPolicy } from './download-policy.ts';
+import type { DownloadAnswer, DownloadPolicy } from './download-policy.ts';
+import {
+  type Backoff,
+  DEFAULT_BACKOFF,
+  downloadFailed,
+  givenUp,
+  openDownload,
+  RangeRefused,
+  waitBeforeTry,
+} from './download-request.ts';
 
 export interface Download extends DownloadPolicy {
   readonly url: string;

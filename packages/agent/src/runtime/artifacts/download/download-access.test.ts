@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingHttpHeaders, type RequestListener, type Server } from 'node:http';
-import { type AddressInfo } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { create } from '@bufbuild/protobuf';
-import { type DownloadCredentialConfig } from '@hoodcloud/contracts/network/download-credentials';
+import type { DownloadCredentialConfig } from '@hoodcloud/contracts/network/download-credentials';
 import { CommandSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { ForwardProxy } from '@hoodcloud/testkit/forward-proxy';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';

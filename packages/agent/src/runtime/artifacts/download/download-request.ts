@@ -1,16 +1,16 @@
-import { type IncomingMessage } from 'node:http';
-import { type DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
+import type { IncomingMessage } from 'node:http';
+import type { DownloadCredential } from '@hoodcloud/contracts/network/download-credentials';
 import { ProxyRefusedError, startRequest } from '@hoodcloud/contracts/network/proxied-request';
 import { ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { isPermanentHttpStatus } from '@hoodcloud/domain/attempt/failure-class';
+import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { assetHeaders, rateLimitOf } from '@hoodcloud/domain/network/release-hosts';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { isUploadUrl } from '@hoodcloud/domain/release/stored-file';
+import { pause } from '../../../host/timers.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { type DownloadAnswer, type DownloadPolicy, findCredential } from './download-policy.ts';
-import { backoffMs } from '@hoodcloud/domain/network/backoff';
-import { pause } from '../../../host/timers.ts';
 
 const MAX_REDIRECTS = 5;
 /** A transfer that receives nothing for this long is aborted and retried. */

@@ -1,6 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { withFile, namesInFolder, readTextIfThere } from '../../../host/read-if-there.ts';
+import { namesInFolder, readTextIfThere, withFile } from '../../../host/read-if-there.ts';
 
 const ELF64_LITTLE_ENDIAN = '\x7fELF\x02\x01';
 const [PT_LOAD, PT_DYNAMIC] = [1, 2];

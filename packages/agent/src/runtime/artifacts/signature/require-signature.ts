@@ -1,17 +1,17 @@
+import { createHash, createVerify } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeText } from '@hoodcloud/contracts/common/decode-text';
+import { whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
 import { whyNotListed } from '@hoodcloud/domain/release/import/checksum-list';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { splitClearSigned } from '@hoodcloud/domain/release/openpgp/clear-signed';
-import { RuntimeError, type SignatureSource } from '../../contract/runtime-adapter.ts';
-import { openPgpKeys, whyNotOpenPgpSigned } from './openpgp.ts';
-import { readHostKey, readPublicKey, type SigningKey } from './public-key.ts';
-import { withScratchDirectory } from './gpgv.ts';
-import { createHash, createVerify } from 'node:crypto';
-import { whyNotMinisigned } from '@hoodcloud/contracts/signature/minisign';
 import { feedFile } from '../../../host/file-hash.ts';
 import { parseJson } from '../../../host/record-file.ts';
+import { RuntimeError, type SignatureSource } from '../../contract/runtime-adapter.ts';
+import { withScratchDirectory } from './gpgv.ts';
+import { openPgpKeys, whyNotOpenPgpSigned } from './openpgp.ts';
+import { readHostKey, readPublicKey, type SigningKey } from './public-key.ts';
 
 /** The two forms of `cosign sign-blob --key … --bundle`: the older one, and the Sigstore bundle of today. */
 interface CosignBundle {

@@ -1,7 +1,7 @@
 import { describeError } from '../../../errors/agent-error.ts';
 import { nameOf } from '../api/container-inspect.ts';
-import { type DockerApi } from '../api/docker-api.ts';
-import { removeContainer, type Instances, madeFor } from '../service/instances.ts';
+import type { DockerApi } from '../api/docker-api.ts';
+import { type Instances, madeFor, removeContainer } from '../service/instances.ts';
 import { completeBackup } from './complete-backup.ts';
 import { type KeptBackup, keptBackups } from './container-backup.ts';
 

@@ -2,14 +2,14 @@ import { createReadStream } from 'node:fs';
 import { link, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { attributesOf, syncFolder, ownIds } from '../../../host/atomic-file.ts';
+import { attributesOf, ownIds, syncFolder } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
+import { writePartFile } from '../../../host/part-file.ts';
 import { namesInFolder } from '../../../host/read-if-there.ts';
 import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type DockerApi } from '../api/docker-api.ts';
+import type { DockerApi } from '../api/docker-api.ts';
 import { type KeptBackup, keptBackups } from './container-backup.ts';
-import { writePartFile } from '../../../host/part-file.ts';
 
 const NAME = 'image.tar';
 const STAGED_PREFIX = '.upgrade-image-';

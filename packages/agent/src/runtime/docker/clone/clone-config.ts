@@ -1,5 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ContainerConfig, type ContainerInspect, type ImageInspect, isUnset, type Json, same, shortId } from '../api/container-inspect.ts';
+import {
+  type ContainerConfig,
+  type ContainerInspect,
+  type ImageInspect,
+  isUnset,
+  type Json,
+  same,
+  shortId,
+} from '../api/container-inspect.ts';
 
 /** Set by Docker or by the clone itself, and never copied. */
 const LEFT_OUT = new Set(['Image', 'Hostname', 'Domainname', 'ArgsEscaped']);

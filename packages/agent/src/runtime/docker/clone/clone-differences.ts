@@ -1,4 +1,13 @@
-import { type ContainerInspect, type Endpoint, type ImageInspect, isUnset, type Json, type MountPoint, same, shortId } from '../api/container-inspect.ts';
+import {
+  type ContainerInspect,
+  type Endpoint,
+  type ImageInspect,
+  isUnset,
+  type Json,
+  type MountPoint,
+  same,
+  shortId,
+} from '../api/container-inspect.ts';
 
 /** A container and its image. */
 export interface Inspected {

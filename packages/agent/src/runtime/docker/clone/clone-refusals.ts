@@ -1,4 +1,4 @@
-import { type AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
 import { type ContainerInspect, type ImageInspect, nameOf } from '../api/container-inspect.ts';
 
 /** Why a container can't be replaced by a clone without losing something; `reason` is what the operator reads. */

@@ -4,10 +4,10 @@ import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { isKeyFile, someOf } from '../../tree/tree-entry.ts';
 import { ContainerFiles } from '../api/container-files.ts';
 import { nameOf } from '../api/container-inspect.ts';
-import { type ContainerView, type DockerApi } from '../api/docker-api.ts';
-import { type ContainerBackup } from '../backup/container-backup.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import type { ContainerBackup } from '../backup/container-backup.ts';
 import { ownChanges } from '../backup/saved-layer.ts';
-import { type ContainerSwap } from '../swap/container-swap.ts';
+import type { ContainerSwap } from '../swap/container-swap.ts';
 
 const MOUNT_IT = 'stop the node, copy it out with docker cp, and mount it at the same path';
 

@@ -1,6 +1,6 @@
 import { RuntimeError, type RuntimeStatus } from '../../contract/runtime-adapter.ts';
-import { type ContainerView } from '../api/docker-api.ts';
 import { nameOf } from '../api/container-inspect.ts';
+import type { ContainerView } from '../api/docker-api.ts';
 
 type Ended = Pick<ContainerView['State'], 'ExitCode' | 'OOMKilled' | 'Error'>;
 

@@ -1,10 +1,11 @@
 import { readFile } from 'node:fs/promises';
-import { commandOf } from '../api/command-line.ts';
-import { type ContainerView, type DockerApi } from '../api/docker-api.ts';
-import { isSameComposeService, runsSameNode, sharesData, type Workload } from '../clone/same-node.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasStatus, saidBy } from '../api/docker-error.ts';
 import type Docker from 'dockerode';
+import { commandOf } from '../api/command-line.ts';
+import { nameOf } from '../api/container-inspect.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { hasStatus, saidBy } from '../api/docker-error.ts';
+import { isSameComposeService, runsSameNode, sharesData, type Workload } from '../clone/same-node.ts';
 
 /** The prefix of all the agent's labels. */
 export const LABEL_PREFIX = 'io.hoodcloud.';

@@ -3,17 +3,27 @@ import { isDeepStrictEqual } from 'node:util';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { ContainerFiles } from '../api/container-files.ts';
 import { nameOf } from '../api/container-inspect.ts';
-import { type ContainerView, type DockerApi } from '../api/docker-api.ts';
+import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { hasStatus } from '../api/docker-error.ts';
 import { completeBackup } from '../backup/complete-backup.ts';
-import { type ContainerBackup, type KeptBackup } from '../backup/container-backup.ts';
+import type { ContainerBackup, KeptBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
 import { carryLayer, restoreLayer, savedLayerHasFiles, saveLatestLayer, saveLayer } from '../backup/saved-layer.ts';
 import { restoreNetworks } from '../backup/saved-networks.ts';
 import { type ContainerClone, cloneOf, createClone } from '../clone/container-clone.ts';
 import { isSameComposeService } from '../clone/same-node.ts';
-import { removeContainer, settledContainer, ATTEMPT_LABEL, attemptOf, type Instances, LABEL_PREFIX, madeFor, PLACEHOLDER_LABEL, SERVICE_LABEL } from '../service/instances.ts';
 import { neverRan } from '../service/container-state.ts';
+import {
+  ATTEMPT_LABEL,
+  attemptOf,
+  type Instances,
+  LABEL_PREFIX,
+  madeFor,
+  PLACEHOLDER_LABEL,
+  removeContainer,
+  SERVICE_LABEL,
+  settledContainer,
+} from '../service/instances.ts';
 import { isNo, policyOf } from '../service/restart-policy.ts';
 
 /** Lists the networks that a complete container is on. Set only if some are connected after its creation. */

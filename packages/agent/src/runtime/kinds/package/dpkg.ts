@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errnoOf } from '../../../errors/agent-error.ts';
 import { callProgram, runCommand } from '../../../host/run-command.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
-import { type DpkgLock } from './dpkg-lock.ts';
+import type { DpkgLock } from './dpkg-lock.ts';
 
 const LOCK_POLL_MS = 250;
 const IS_LOCKED = /locked by another process/;
