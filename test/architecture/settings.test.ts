@@ -15,8 +15,8 @@ it('docs/reference/configuration.md and docs/operations name exactly the setting
     ...inDocument('packages/controlplane/src/config/config-schema.ts'),
     ...inDocument('packages/controlplane/src/config/config-sources.ts'),
     ...inDocument('packages/controlplane/src/auth/jwt-settings.ts'),
-    ...inDocument('packages/controlplane/src/dev/postgres-binaries.ts'),
-    ...inDocument('packages/controlplane/src/dev/temporal-server.ts'),
+    ...inDocument('packages/controlplane/src/embedded/postgres-binaries.ts'),
+    ...inDocument('packages/controlplane/src/embedded/temporal-server.ts'),
   ]);
   const reference = inDocument('docs/reference/configuration.md');
   const operations = ['install', 'upgrade', 'backup', 'monitoring'].flatMap((page) => [

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort } from '@hoodcloud/controlplane/dev/child-server';
+import { freePort } from '@hoodcloud/controlplane/embedded/child-server';
 import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import type { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
 import { until } from '@hoodcloud/testkit/until';

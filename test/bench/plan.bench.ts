@@ -1,6 +1,6 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { GoTemplateRenderer } from '@hoodcloud/controlplane/config-rendering/go-template-renderer';
-import { renderForNodes } from '@hoodcloud/controlplane/config-rendering/render-for-nodes';
+import { renderForNodes } from '@hoodcloud/controlplane/config-rendering/render-configs';
 import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
 import { resolveTargets } from '@hoodcloud/controlplane/rollouts/targets/resolve-targets';
 import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';

@@ -5,8 +5,7 @@ import type { NotificationDeliveryView } from '@hoodcloud/contracts/http/notific
 import { ReconcilerRunner } from '@hoodcloud/controlplane/app/reconciler-runner';
 import { appendEvent } from '@hoodcloud/controlplane/events/append-event';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
-import { channelDispatch } from '@hoodcloud/controlplane/notifications/channel-dispatch';
-import { channelRegistration } from '@hoodcloud/controlplane/notifications/channel-registration';
+import { channelDispatch, channelRegistration } from '@hoodcloud/controlplane/notifications/channel-dispatch';
 import { type OpenChannel, openChannels } from '@hoodcloud/controlplane/notifications/open-channels';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { HookReceiver } from '@hoodcloud/controlplane/testing/notifications/hook-receiver';

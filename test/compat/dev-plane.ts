@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { openPool } from '@hoodcloud/controlplane/db/database';
-import type { LocalState } from '@hoodcloud/controlplane/dev/data-directory';
+import type { LocalState } from '@hoodcloud/controlplane/embedded/data-directory';
 import { until } from '@hoodcloud/testkit/until';
 import { Child } from '../e2e/stack/child.ts';
 

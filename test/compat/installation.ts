@@ -9,7 +9,7 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { allFree } from '@hoodcloud/controlplane/dev/child-server';
+import { allFree } from '@hoodcloud/controlplane/embedded/child-server';
 import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { until } from '@hoodcloud/testkit/until';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort } from '@hoodcloud/controlplane/dev/child-server';
+import { freePort } from '@hoodcloud/controlplane/embedded/child-server';
 import { COMETBFT_ON_HOST } from '@hoodcloud/testkit/chains/cometbft-host';
 import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';

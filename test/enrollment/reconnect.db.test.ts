@@ -6,7 +6,7 @@ import { type JoinLine, reconnectHost } from '@hoodcloud/agent/app/enroll/reconn
 import { joinHost } from '@hoodcloud/agent/app/membership';
 import { parseAgentConfig } from '@hoodcloud/agent/config/agent-config';
 import { currentSecret, loadCredential, storeCredential } from '@hoodcloud/agent/state/agent-credential';
-import { hashAgentSecret } from '@hoodcloud/controlplane/nodes/agent-secret';
+import { hashAgentSecret } from '@hoodcloud/controlplane/nodes/agent-credentials';
 import { TestAuthority } from '@hoodcloud/controlplane/testing/gateway/certificates';
 import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ChildServer } from '@hoodcloud/controlplane/dev/child-server';
+import { ChildServer } from '@hoodcloud/controlplane/embedded/child-server';
 import { controlPlaneProgram } from '../../tools/build/build-controlplane.mjs';
 
 const READY_MS = 120_000;

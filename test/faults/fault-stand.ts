@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { freePort } from '@hoodcloud/controlplane/dev/child-server';
+import { freePort } from '@hoodcloud/controlplane/embedded/child-server';
 import { startTestNats } from '@hoodcloud/testkit/nats';
 import { until } from '@hoodcloud/testkit/until';
 import { ControlPlane } from '../e2e/stack/control-plane.ts';

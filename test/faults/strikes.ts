@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NatsServer } from '@hoodcloud/controlplane/dev/nats-server';
+import type { NatsServer } from '@hoodcloud/controlplane/embedded/nats-server';
 import type { ControlPlane, Role } from '../e2e/stack/control-plane.ts';
 import type { OwnStores } from '../e2e/stack/stores.ts';
 

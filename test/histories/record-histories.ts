@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { TemporalServer } from '@hoodcloud/controlplane/dev/temporal-server';
+import { TemporalServer } from '@hoodcloud/controlplane/embedded/temporal-server';
 import { GroupLab } from '@hoodcloud/testkit/group-lab';
 import { startTestPostgres, type TestPostgres } from '@hoodcloud/testkit/postgres';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';

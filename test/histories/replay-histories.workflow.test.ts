@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { installTemporalRuntime } from '@hoodcloud/controlplane/temporal/temporal-runtime';
+import { installTemporalRuntime } from '@hoodcloud/controlplane/temporal/temporal-worker';
 import type { WorkflowBundle } from '@hoodcloud/controlplane/temporal/workflow-bundle';
 import { cachedWorkflowBundle } from '@hoodcloud/testkit/cached-workflow-bundle';
 import { historyFromText, replay } from '@hoodcloud/testkit/workflow-history';

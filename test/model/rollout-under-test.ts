@@ -1,6 +1,6 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { databaseNow } from '@hoodcloud/controlplane/db/database-clock';
+import { databaseNow } from '@hoodcloud/controlplane/db/database';
 import { loadRolloutSnapshot } from '@hoodcloud/controlplane/rollouts/snapshot/load-rollout-snapshot';
 import { sweep } from '@hoodcloud/controlplane/temporal/temporal-sweep';
 import { rolloutWorkflowId } from '@hoodcloud/controlplane/workflows/workflow-ids';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { freePort } from '@hoodcloud/controlplane/dev/child-server';
+import { freePort } from '@hoodcloud/controlplane/embedded/child-server';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Child } from '../e2e/stack/child.ts';

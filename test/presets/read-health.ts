@@ -4,7 +4,7 @@ import type { PresetName } from '@hoodcloud/contracts/presets/presets';
 import { profileFromPresets } from '@hoodcloud/contracts/presets/profile-text';
 import { compileChainEvaluator, type Evaluation } from '@hoodcloud/controlplane/health/chain-evaluator';
 import { rulesOf } from '@hoodcloud/controlplane/health/chain-health';
-import { parseProfile } from '@hoodcloud/controlplane/manifests/parse-profile';
+import { parseProfile } from '@hoodcloud/controlplane/manifests/parse-file';
 import { wireProbe, wireReference } from '@hoodcloud/controlplane/manifests/wire-probes';
 
 const TIMEOUT_MS = 60_000;

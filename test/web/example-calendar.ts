@@ -1,4 +1,4 @@
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
 import { FileReader } from '@hoodcloud/controlplane/manifests/file-reader';
 import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';

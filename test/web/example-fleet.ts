@@ -1,5 +1,5 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import { appendEvent } from '@hoodcloud/controlplane/events/append-event';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { openIncident } from '@hoodcloud/controlplane/incidents/open-incident';

@@ -1,6 +1,6 @@
 import { chainsFromPresets } from '@hoodcloud/controlplane/enrollment/chain-from-presets';
 import { enrollHost } from '@hoodcloud/controlplane/enrollment/enroll-host';
-import { publishEndpoint } from '@hoodcloud/controlplane/enrollment/enrollment-endpoint';
+import { publishEndpoint } from '@hoodcloud/controlplane/enrollment/join-command';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { ChainFiles } from '@hoodcloud/controlplane/manifests/chain-files';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';

@@ -1,7 +1,7 @@
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
-import { newAgentCredential } from '@hoodcloud/controlplane/nodes/agent-secret';
+import { json } from '@hoodcloud/controlplane/db/database';
+import { newAgentCredential } from '@hoodcloud/controlplane/nodes/agent-credentials';
 import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
 import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { insertArmedFork, insertObservedRollout, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';

@@ -1,7 +1,7 @@
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
-import { noteAutomatic } from '@hoodcloud/controlplane/upcoming/store/automatic-note';
+import { noteAutomatic } from '@hoodcloud/controlplane/upcoming/store/entries';
 import { recordSourcePoll } from '@hoodcloud/controlplane/upcoming/store/source-status';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { checksumOf } from '@hoodcloud/testkit/rows';

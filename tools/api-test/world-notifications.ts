@@ -1,4 +1,4 @@
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 
 /** A channel without a running reconciler, and a dead notification. */

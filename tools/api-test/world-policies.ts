@@ -1,6 +1,6 @@
 import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/http/policies';
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import type { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 
 /** Prefix of the chains on which `overrideRule` is tested. The freeze in its example covers them. */

@@ -24,7 +24,7 @@ export async function downloadToCache(download = fromSources) {
 
 /** @type {(target: string) => Promise<string>} */
 async function fromSources(target) {
-  const file = pathToFileURL(join(ROOT, 'packages/controlplane/src/dev/temporal-download.ts')).href;
+  const file = pathToFileURL(join(ROOT, 'packages/controlplane/src/embedded/temporal-download.ts')).href;
   const { tsImport } = await import(LOADER);
   return (await tsImport(file, import.meta.url)).downloadTemporal(target);
 }

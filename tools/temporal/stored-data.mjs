@@ -15,7 +15,7 @@ export async function storedTemporalData(configured) {
   if (!installedMatchesLock()) await Promise.all([ensureDependencies(), prefetchTemporal()]);
   const { tsImport } = await import('tsx/esm/api');
   const load = (file) =>
-    tsImport(pathToFileURL(join(ROOT, 'packages/controlplane/src/dev', file)).href, import.meta.url);
+    tsImport(pathToFileURL(join(ROOT, 'packages/controlplane/src/embedded', file)).href, import.meta.url);
   const { dataDirOf, temporalFolder } = await load('data-directory.ts');
   const { isOlderThan, lastWriterOf, TemporalDataError } = await load('temporal-data.ts');
   try {

@@ -1,8 +1,8 @@
 import { createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import type { Database } from '@hoodcloud/controlplane/db/database';
+import { json } from '@hoodcloud/controlplane/db/database';
 import type { RolloutGroupsTable } from '@hoodcloud/controlplane/db/generated/tables';
-import { json } from '@hoodcloud/controlplane/db/json';
-import type { StoredComponent } from '@hoodcloud/controlplane/rollout-groups/stored-component';
+import type { StoredComponent } from '@hoodcloud/controlplane/rollout-groups/group-row';
 import type { Insertable } from 'kysely';
 import { checksumOf } from './rows.ts';
 

@@ -1,5 +1,5 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import { storeRotations } from '@hoodcloud/controlplane/nodes/node-rotations';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';

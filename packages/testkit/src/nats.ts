@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NatsServer } from '@hoodcloud/controlplane/dev/nats-server';
+import { NatsServer } from '@hoodcloud/controlplane/embedded/nats-server';
 
 export interface TestNats {
   server: NatsServer;

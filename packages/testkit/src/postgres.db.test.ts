@@ -1,7 +1,7 @@
 import { chmod, mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PostgresServer } from '@hoodcloud/controlplane/dev/postgres-server';
+import { PostgresServer } from '@hoodcloud/controlplane/embedded/postgres-server';
 import { Client } from 'pg';
 import { afterAll, expect, it } from 'vitest';
 import { createTestDatabase, startTestPostgres, type TestDatabase } from './postgres.ts';

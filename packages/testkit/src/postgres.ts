@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { chmod } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PostgresServer } from '@hoodcloud/controlplane/dev/postgres-server';
+import { PostgresServer } from '@hoodcloud/controlplane/embedded/postgres-server';
 import { Client } from 'pg';
 
 /** Where the vitest run's shared server is; test/set-up/postgres.ts sets it unless it is set already. */

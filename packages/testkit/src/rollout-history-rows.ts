@@ -1,5 +1,5 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import { sql } from 'kysely';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from './rows.ts';
 

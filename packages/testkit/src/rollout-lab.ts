@@ -4,9 +4,9 @@ import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-
 import { ReconcilerRunner } from '@hoodcloud/controlplane/app/reconciler-runner';
 import { commandExpiry } from '@hoodcloud/controlplane/commands/command-expiry';
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import type { Logger } from '@hoodcloud/controlplane/feature/feature';
-import { groupActivities } from '@hoodcloud/controlplane/rollout-groups/group-activities';
+import { groupActivities } from '@hoodcloud/controlplane/rollout-groups/group-progress';
 import { activityHeartbeats } from '@hoodcloud/controlplane/rollouts/attempt/activity-heartbeats';
 import { nodeUpgradeActivities } from '@hoodcloud/controlplane/rollouts/attempt/node-upgrade-activities';
 import { silentHosts } from '@hoodcloud/controlplane/rollouts/attempt/silent-hosts';
@@ -18,8 +18,11 @@ import { stagingLoop } from '@hoodcloud/controlplane/staging/staging-loop';
 import { openTemporalClient } from '@hoodcloud/controlplane/temporal/temporal-connection';
 import { completeActivity, startNodeUpgrade, wakeRollout } from '@hoodcloud/controlplane/temporal/temporal-outbox';
 import { temporalRelay } from '@hoodcloud/controlplane/temporal/temporal-relay';
-import { installTemporalRuntime } from '@hoodcloud/controlplane/temporal/temporal-runtime';
-import { startTemporalWorker, type TemporalWorker } from '@hoodcloud/controlplane/temporal/temporal-worker';
+import {
+  installTemporalRuntime,
+  startTemporalWorker,
+  type TemporalWorker,
+} from '@hoodcloud/controlplane/temporal/temporal-worker';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import {
   type AgentOperation,

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { POLICY_SPECS, type PolicyKind } from '@hoodcloud/contracts/http/policies';
 import type { Database } from '@hoodcloud/controlplane/db/database';
+import { json } from '@hoodcloud/controlplane/db/database';
 import type { NodesTable, RolloutNodesTable, RolloutsTable } from '@hoodcloud/controlplane/db/generated/tables';
-import { json } from '@hoodcloud/controlplane/db/json';
 import type { Insertable } from 'kysely';
 
 /** `sha256:` and 64 times the same hex digit. */

@@ -1,5 +1,5 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import type { SigningFacts } from '@hoodcloud/domain/signing/signing';
 import { judgeSigning } from '@hoodcloud/domain/signing/signing-status';
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TemporalServer } from '@hoodcloud/controlplane/dev/temporal-server';
+import { TemporalServer } from '@hoodcloud/controlplane/embedded/temporal-server';
 
 /** Where the vitest run's shared server is; test/set-up/temporal.ts sets it. */
 const SHARED_ADDRESS = 'HOODCLOUD_TEST_TEMPORAL_ADDRESS';

@@ -1,4 +1,4 @@
-import { SEARCH_ATTRIBUTES } from '@hoodcloud/controlplane/dev/temporal-server';
+import { SEARCH_ATTRIBUTES } from '@hoodcloud/controlplane/embedded/temporal-server';
 import { Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { sharedTemporalAddress } from './temporal.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { disruptionBudgetSchema } from '@hoodcloud/contracts/policies/policy-specs';
 import type { Database } from '@hoodcloud/controlplane/db/database';
-import { json } from '@hoodcloud/controlplane/db/json';
+import { json } from '@hoodcloud/controlplane/db/database';
 import type { FailureClass } from '@hoodcloud/domain/attempt/failure-class';
 import type { AttemptFacts, CommandFacts } from '@hoodcloud/domain/explain/explain-attempt';
 import type { BudgetFacts } from '@hoodcloud/domain/policy/disruption-budget-facts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ChildServer } from '@hoodcloud/controlplane/dev/child-server';
+import { ChildServer } from '@hoodcloud/controlplane/embedded/child-server';
 import type { RolloutLab } from './rollout-lab.ts';
 
 const READY_MS = 90_000;

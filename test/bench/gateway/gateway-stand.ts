@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { migrate } from '@hoodcloud/controlplane/db/migrate';
-import { freePorts } from '@hoodcloud/controlplane/dev/child-server';
+import { freePorts } from '@hoodcloud/controlplane/embedded/child-server';
 import { TestAuthority } from '@hoodcloud/controlplane/testing/gateway/certificates';
 import { FleetProcess } from '@hoodcloud/testkit/fleet-simulator/fleet-process';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { type Database, openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { migrate } from '@hoodcloud/controlplane/db/migrate';
-import { freePorts } from '@hoodcloud/controlplane/dev/child-server';
+import { freePorts } from '@hoodcloud/controlplane/embedded/child-server';
 import { until } from '@hoodcloud/testkit/until';
 import { Child } from './child.ts';
 import { Hoodctl } from './hoodctl.ts';

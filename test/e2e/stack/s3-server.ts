@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CreateBucketCommand, DeleteObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { ChildServer, freePorts } from '@hoodcloud/controlplane/dev/child-server';
+import { ChildServer, freePorts } from '@hoodcloud/controlplane/embedded/child-server';
 import { condaProgram } from '../../../tools/bootstrap/conda-program.mjs';
 
 const START_MS = 300_000;

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openPool } from '@hoodcloud/controlplane/db/database';
-import type { PostgresServer } from '@hoodcloud/controlplane/dev/postgres-server';
-import { TemporalServer } from '@hoodcloud/controlplane/dev/temporal-server';
+import type { PostgresServer } from '@hoodcloud/controlplane/embedded/postgres-server';
+import { TemporalServer } from '@hoodcloud/controlplane/embedded/temporal-server';
 import { createTestDatabase, startTestPostgres, type TestPostgres } from '@hoodcloud/testkit/postgres';
 import { sharedTemporalAddress } from '@hoodcloud/testkit/temporal';
 

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ChildServer } from '@hoodcloud/controlplane/dev/child-server';
+import { ChildServer } from '@hoodcloud/controlplane/embedded/child-server';
 
 interface Member {
   readonly name: string;

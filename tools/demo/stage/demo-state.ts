@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { allFree } from '@hoodcloud/controlplane/dev/child-server';
+import { allFree } from '@hoodcloud/controlplane/embedded/child-server';
 import { freePortRange } from './free-ports.ts';
 import { DEMO_COMMAND } from './programs.ts';
 

@@ -1,4 +1,4 @@
-import { allFree } from '@hoodcloud/controlplane/dev/child-server';
+import { allFree } from '@hoodcloud/controlplane/embedded/child-server';
 
 const STEP = 20;
 /** Stays below the ephemeral port range. */

@@ -13,43 +13,41 @@ import { beginAgentUpgrades, loadAgentUpgrades, lockAgentUpgrades, skipWaiting }
 const common = { tags: ['nodes'], response: { 200: agentListSchema } };
 
 /** Routes that list the agents and upgrade them. */
-export function agentRoutes(db: Database): (api: FastifyInstance) => void {
-  return (api) => {
-    route(api, 'GET', '/agents', {
-      scope: 'read',
-      operationId: 'listAgents',
-      summary: 'List the agents',
-      description: 'Returns the agent of each host, with its version and its part in the latest upgrade.',
-      ...common,
-      handler: () => listAgents(db),
-    });
-    route(api, 'POST', '/agents/upgrade', {
-      scope: 'admin',
-      operationId: 'upgradeAgents',
-      summary: 'Upgrade the outdated agents',
-      description:
-        'Installs the agent that comes with the server, on a canary first, and stops at the first failure. ' +
-        'Fails with 409 `agent_upgrade_running` until the previous upgrade has ended.',
-      ...common,
-      ...mutationSchema,
-      body: upgradeAgentsSchema,
-      handler: mutation(db, 200, (tx, request) => upgradeAgents(tx, request.body.hosts ?? [], actorOf(request))),
-    });
-    route(api, 'POST', '/agents/upgrade/cancel', {
-      scope: 'admin',
-      operationId: 'cancelAgentUpgrade',
-      summary: 'Cancel the upgrade of the agents',
-      description: 'Skips the hosts that still wait. Hosts that have started finish.',
-      ...common,
-      ...mutationSchema,
-      body: controlRequestSchema,
-      handler: mutation(db, 200, async (tx, request) => {
-        const message = `The upgrade was canceled. ${request.body.reason ?? ''}`.trim();
-        await skipWaiting(tx, await lockAgentUpgrades(tx), message, actorOf(request));
-        return listAgents(tx);
-      }),
-    });
-  };
+export function agentRoutes(api: FastifyInstance, db: Database): void {
+  route(api, 'GET', '/agents', {
+    scope: 'read',
+    operationId: 'listAgents',
+    summary: 'List the agents',
+    description: 'Returns the agent of each host, with its version and its part in the latest upgrade.',
+    ...common,
+    handler: () => listAgents(db),
+  });
+  route(api, 'POST', '/agents/upgrade', {
+    scope: 'admin',
+    operationId: 'upgradeAgents',
+    summary: 'Upgrade the outdated agents',
+    description:
+      'Installs the agent that comes with the server, on a canary first, and stops at the first failure. ' +
+      'Fails with 409 `agent_upgrade_running` until the previous upgrade has ended.',
+    ...common,
+    ...mutationSchema,
+    body: upgradeAgentsSchema,
+    handler: mutation(db, 200, (tx, request) => upgradeAgents(tx, request.body.hosts ?? [], actorOf(request))),
+  });
+  route(api, 'POST', '/agents/upgrade/cancel', {
+    scope: 'admin',
+    operationId: 'cancelAgentUpgrade',
+    summary: 'Cancel the upgrade of the agents',
+    description: 'Skips the hosts that still wait. Hosts that have started finish.',
+    ...common,
+    ...mutationSchema,
+    body: controlRequestSchema,
+    handler: mutation(db, 200, async (tx, request) => {
+      const message = `The upgrade was canceled. ${request.body.reason ?? ''}`.trim();
+      await skipWaiting(tx, await lockAgentUpgrades(tx), message, actorOf(request));
+      return listAgents(tx);
+    }),
+  });
 }
 
 async function upgradeAgents(tx: Db, names: readonly string[], actor: string): Promise<AgentList> {

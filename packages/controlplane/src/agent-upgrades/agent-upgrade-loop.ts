@@ -6,8 +6,7 @@ import {
   judgeNewAgent,
   OPEN_AGENT_UPGRADES,
 } from '@hoodcloud/domain/node/agent-upgrade';
-import type { Database, Db } from '../db/database.ts';
-import { databaseNow } from '../db/database-clock.ts';
+import { type Database, type Db, databaseNow } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
@@ -30,8 +29,6 @@ export function agentUpgradeLoop(db: Database): Reconciler {
   return {
     name: 'agent-upgrades',
     intervalMs: 2000,
-    wokenBy: null,
-    runs: 'leader',
     run: async () => {
       const open = db.selectFrom('agent_upgrades').select('node_id').where('status', 'in', OPEN_AGENT_UPGRADES);
       if (await open.limit(1).executeTakeFirst()) await db.transaction().execute(advance);

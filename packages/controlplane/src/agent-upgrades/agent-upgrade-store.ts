@@ -3,9 +3,8 @@ import type { ShippedAgent } from '@hoodcloud/domain/release/agent-binary';
 import type { AgentOperation, OperationOutcome } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
 import { commandAgent, forgetAgentCommands } from '../commands/agent-upgrade-commands.ts';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
-import { appendEvent, appendEvents, type NewEvent } from '../events/append-event.ts';
+import { type Db, json } from '../db/database.ts';
+import { appendEvent, appendEvents, type NewEvent, nodeSubject } from '../events/append-event.ts';
 
 /** One host's part in the upgrade, with what became of its latest command. */
 export interface AgentUpgrade {
@@ -94,9 +93,7 @@ export async function skipWaiting(
 function eventOf({ node_id, target }: Wanted, step: AgentUpgradeStep, actor: string): NewEvent<'node_agent_upgrade'> {
   return {
     kind: 'node_agent_upgrade',
-    subjectType: 'node',
-    subjectId: node_id,
-    nodeId: node_id,
+    ...nodeSubject(node_id),
     severity: step.status === 'failed' ? 'warning' : 'info',
     actor,
     data: { ...step, version: target.version },

@@ -1,21 +1,26 @@
+import type { IncomingMessage } from 'node:http';
 import { PROBLEM_CONTENT_TYPE } from '@hoodcloud/contracts/http/problem';
-import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { maskUrlSecrets, maskUrlSecretsIn } from '@hoodcloud/domain/release/masked-urls';
+import type { FastifyInstance } from 'fastify';
+import Fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
 import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod';
 import type { Registry } from 'prom-client';
-import type { Authenticator } from '../auth/dual-auth-middleware.ts';
-import { dualAuthMiddleware } from '../auth/dual-auth-middleware.ts';
+import { type Authenticator, dualAuthMiddleware } from '../auth/dual-auth-middleware.ts';
 import type { Feature, Logger } from '../feature/feature.ts';
 import { ProblemError } from '../http/problem-error.ts';
 import { demandScopes } from '../http/route.ts';
-import { allowedMethods } from './allowed-methods.ts';
 import { dashboardPages, type SignInSource } from './dashboard-pages.ts';
-import { drainRefusedBody } from './drain-refused-body.ts';
-import { maskResponseUrls } from './mask-url-secrets.ts';
 import { registerOpenApi } from './openapi.ts';
-import { operationsRoutes } from './operations-routes.ts';
+import { countRequests, operationsRoutes } from './operations-routes.ts';
 import { limitRates, refuseUnderPressure } from './rate-limits.ts';
-import { countRequests } from './request-metrics.ts';
 import { toProblem } from './to-problem.ts';
+
+/** The connection is closed if a rejected body is larger than this. */
+const MOST_BYTES = 64 * 1024 * 1024;
+const MOST_MS = 10_000;
+
+/** Values that clients read and write back. Masking them would lose data. */
+const OWN_DATA = ['variables', 'labels', 'spec'];
 
 /** Well above any real request: a rollout that lists 25,000 nodes is 1 MB. */
 const BODY_LIMIT = 4 * 1024 * 1024;
@@ -95,14 +100,8 @@ function sendNotFound(
 ): FastifyReply {
   const methods = methodsOf(pathOf(request));
   if (methods.length > 0) reply.header('allow', methods.join(', '));
-  const status = methods.length > 0 ? 405 : 404;
-  const problem = toProblem(
-    new ProblemError(
-      status,
-      status === 405 ? 'method_not_allowed' : 'not_found',
-      `There is no ${request.method} ${request.url}.`,
-    ),
-  );
+  const [status, code] = methods.length > 0 ? [405, 'method_not_allowed'] : [404, 'not_found'];
+  const problem = toProblem(new ProblemError(status, code, `There is no ${request.method} ${request.url}.`));
   return reply.code(status).type(PROBLEM_CONTENT_TYPE).send(JSON.stringify(problem));
 }
 
@@ -129,4 +128,56 @@ async function sendProblem(
   if (problem.status === 413 && (await drainRefusedBody(request.raw))) reply.removeHeader('connection');
   // Serialized here, because a route's response schemas do not describe errors.
   return reply.code(problem.status).type(PROBLEM_CONTENT_TYPE).serializer(JSON.stringify).send(problem);
+}
+
+/**
+ * Looks up the methods of a path, for a 405 response with `Allow` (RFC 9110) instead of a misleading 404. A static
+ * route takes precedence: `/rollouts/plan` does not match `/rollouts/:id`.
+ */
+function allowedMethods(app: FastifyInstance): (path: string) => string[] {
+  const routes: { readonly url: string; readonly path: RegExp; readonly methods: readonly string[] }[] = [];
+  app.addHook('onRoute', ({ url, method }) => {
+    const path = new RegExp(`^${url.replaceAll(/:\w+/g, '[^/]+')}$`);
+    routes.push({ url, path, methods: Array.isArray(method) ? method : [method] });
+  });
+  return (path) => {
+    const named = routes.filter(({ url }) => url === path);
+    const fitting = named.length > 0 ? named : routes.filter((route) => route.path.test(path));
+    return [...new Set(fitting.flatMap(({ methods }) => methods))].sort();
+  };
+}
+
+/** Masks passwords and tokens in the URLs of every JSON response, so that no route can show one to a `read` key. */
+function maskResponseUrls(api: FastifyInstance): void {
+  api.addHook('onSend', async (_request, reply, payload) => {
+    if (typeof payload !== 'string' || !String(reply.getHeader('content-type')).includes('json')) return payload;
+    // Nearly every response has nothing to mask, and is not parsed again.
+    if (maskUrlSecrets(payload) === payload) return payload;
+    return JSON.stringify(maskUrlSecretsIn(JSON.parse(payload), OWN_DATA));
+  });
+}
+
+/**
+ * Reads and discards the rest of a rejected body. Closing the connection immediately would fail the client's write
+ * (EPIPE) before it reads the error response.
+ * @returns whether the body ended within 64 MB and 10 s; if not, the connection must be closed
+ */
+function drainRefusedBody(request: IncomingMessage): Promise<boolean> {
+  if (request.readableEnded) return Promise.resolve(true);
+  return new Promise((resolve) => {
+    let received = 0;
+    const done = (whole: boolean) => () => {
+      clearTimeout(late);
+      request.off('data', count).off('end', ended).off('close', cut).pause();
+      resolve(whole);
+    };
+    const count = (chunk: Buffer) => {
+      received += chunk.length;
+      if (received > MOST_BYTES) cut();
+    };
+    const ended = done(true);
+    const cut = done(false);
+    const late = setTimeout(cut, MOST_MS);
+    request.on('data', count).on('end', ended).on('close', cut).resume();
+  });
 }

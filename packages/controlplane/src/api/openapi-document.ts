@@ -1,10 +1,11 @@
 import { Registry } from 'prom-client';
 import type { Feature } from '../feature/feature.ts';
+import { processLog } from '../telemetry/process-log.ts';
 import { createApiServer } from './api-server.ts';
 
 /** Generates the OpenAPI document of the features' routes without listening on a port or querying a database. */
 export async function openApiDocument(features: readonly Pick<Feature, 'name' | 'routes'>[]): Promise<string> {
-  const silent = { info: nothing, warn: nothing, error: nothing };
+  const silent = processLog('silent', {});
   const app = await createApiServer({
     features,
     authenticators: [],
@@ -16,8 +17,4 @@ export async function openApiDocument(features: readonly Pick<Feature, 'name' | 
   const { body } = await app.inject({ url: '/openapi.json' });
   await app.close();
   return `${JSON.stringify(JSON.parse(body), null, 2)}\n`;
-}
-
-function nothing(): void {
-  // Generating the document needs no logging.
 }

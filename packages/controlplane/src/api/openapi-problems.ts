@@ -1,8 +1,5 @@
 import { PROBLEM_CONTENT_TYPE } from '@hoodcloud/contracts/http/problem';
-import type { jsonSchemaTransformObject } from 'fastify-type-provider-zod';
 import type { OpenAPIV3_1 } from 'openapi-types';
-
-type Document = ReturnType<typeof jsonSchemaTransformObject>;
 
 interface ProblemCase {
   readonly name: string;
@@ -123,20 +120,8 @@ const CASES: Readonly<Record<string, ProblemCase>> = {
   },
 };
 
-/** Adds the possible error responses to every operation. */
-export function withProblems(document: Document): Document {
-  const shared = document as OpenAPIV3_1.Document;
-  shared.components = { ...shared.components, responses: { ...shared.components?.responses, ...responses() } };
-  for (const item of Object.values(shared.paths ?? {})) {
-    for (const method of ['get', 'post', 'put', 'delete'] as const) {
-      const operation = item?.[method];
-      if (operation) addProblems(operation, method);
-    }
-  }
-  return document;
-}
-
-function addProblems(operation: OpenAPIV3_1.OperationObject, method: string): void {
+/** Adds the error responses that an operation can return. */
+export function addProblems(operation: OpenAPIV3_1.OperationObject, method: string): void {
   const parameters = (operation.parameters ?? []).filter((parameter) => 'in' in parameter);
   const body = operation.requestBody !== undefined;
   const shape: Shape = {
@@ -153,7 +138,7 @@ function addProblems(operation: OpenAPIV3_1.OperationObject, method: string): vo
   }
 }
 
-function responses(): Record<string, OpenAPIV3_1.ResponseObject> {
+export function problemResponses(): Record<string, OpenAPIV3_1.ResponseObject> {
   const schema = { $ref: '#/components/schemas/Problem' };
   return Object.fromEntries(
     Object.entries(CASES).map(([status, { name, description, code, detail }]) => {

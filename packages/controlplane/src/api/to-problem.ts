@@ -78,11 +78,8 @@ export function toProblem(error: unknown): Problem {
     const errors = error.problems.map((message) => ({ field: '', code: error.code, message }));
     return problem(422, error.code, 'A file in the config directory is invalid.', { errors });
   }
-  return ofDatabase(error) ?? ofFastify(error) ?? internal();
-}
-
-function internal(): Problem {
-  return problem(500, 'internal_error', 'The control plane failed; its log has the request id and the cause.');
+  const failed = 'The control plane failed; its log has the request id and the cause.';
+  return ofDatabase(error) ?? ofFastify(error) ?? problem(500, 'internal_error', failed);
 }
 
 function ofDatabase(error: unknown): Problem | null {
@@ -111,7 +108,6 @@ interface SchemaValidation {
     readonly instancePath: string;
     readonly keyword: string;
     readonly message?: string;
-    readonly params?: { readonly issue?: { readonly keys?: readonly string[] }; readonly keys?: readonly string[] };
   }[];
 }
 

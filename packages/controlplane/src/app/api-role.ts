@@ -8,7 +8,7 @@ import { JwksSource } from '../auth/jwks-source.ts';
 import { jwtAuthenticator } from '../auth/jwt.ts';
 import { OidcDiscovery, type OidcSettings } from '../auth/oidc-discovery.ts';
 import { grantsOf } from '../auth/scope-grants.ts';
-import { configWarnings } from '../config/config-summary.ts';
+import { configWarnings } from '../config/config-reference.ts';
 import type { Logger } from '../feature/feature.ts';
 import { metrics } from '../telemetry/registry.ts';
 import { hostAndPort } from '../telemetry/status-server.ts';

@@ -4,14 +4,13 @@ import manifest from '../../package.json' with { type: 'json' };
 import { confirmApiKey, createApiKey } from '../auth/api-keys.ts';
 import { grantScope } from '../auth/scope-grants.ts';
 import { type Config, ConfigError, readConfig, readDevConfig } from '../config/config.ts';
-import { configReference } from '../config/config-reference.ts';
+import { configReference, configSummary, configWarnings } from '../config/config-reference.ts';
 import { settingsFrom } from '../config/config-sources.ts';
-import { configSummary, configWarnings } from '../config/config-summary.ts';
 import { type Database, openDatabase, openPool } from '../db/database.ts';
 import { migrate } from '../db/migrate.ts';
-import { dataDirOf } from '../dev/data-directory.ts';
+import { dataDirOf } from '../embedded/data-directory.ts';
 import { processLog } from '../telemetry/process-log.ts';
-import { countOwnProcess } from '../telemetry/process-metrics.ts';
+import { countOwnProcess } from '../telemetry/registry.ts';
 import { type RoleName, runRole } from './run-role.ts';
 import { addServerCommands, onServerDatabase, type ProvideStores } from './server-commands.ts';
 

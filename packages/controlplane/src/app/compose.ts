@@ -9,15 +9,14 @@ import { approvalRoutes } from '../approvals/approval-routes.ts';
 import { accessRoutes } from '../auth/access-routes.ts';
 import { automaticUpgrades } from '../auto-upgrades/automatic-loop.ts';
 import type { AutomaticSources } from '../auto-upgrades/start-upgrade.ts';
-import { chainsFeature } from '../chains/chains-feature.ts';
+import { chainsFeature } from '../chains/chain-routes.ts';
 import { commandExpiry } from '../commands/command-expiry.ts';
 import type { Config } from '../config/config.ts';
 import type { Notifications } from '../db/notifications.ts';
 import { chainsFromPresets } from '../enrollment/chain-from-presets.ts';
 import { enrollmentRoutes } from '../enrollment/enrollment-routes.ts';
 import { eventRelay } from '../events/event-relay.ts';
-import { natsPublication } from '../events/nats-publication.ts';
-import type { NatsPublisher } from '../events/nats-publisher.ts';
+import { type NatsPublisher, natsPublication } from '../events/nats-publisher.ts';
 import type { Feature, Services } from '../feature/feature.ts';
 import type { ChainHealthSource } from '../health/chain-health.ts';
 import { healthFeature } from '../health/health-feature.ts';
@@ -26,15 +25,15 @@ import type { ChainFiles } from '../manifests/chain-files.ts';
 import type { ManifestReader } from '../manifests/manifest-reader.ts';
 import type { ConfigSnapshots } from '../manifests/snapshot/config-snapshots.ts';
 import { guardedFetch } from '../network/guarded-fetch.ts';
-import { channelDispatch } from '../notifications/channel-dispatch.ts';
-import { channelRegistration } from '../notifications/channel-registration.ts';
+import { channelDispatch, channelRegistration } from '../notifications/channel-dispatch.ts';
 import { notificationRoutes } from '../notifications/notification-routes.ts';
 import type { OpenChannel } from '../notifications/open-channels.ts';
 import { overviewRoutes } from '../overview/overview-routes.ts';
 import { planRoutes } from '../plans/saved/plan-routes.ts';
 import { policyRoutes } from '../policies/policy-routes.ts';
 import { retention } from '../retention/retention-loop.ts';
-import { groupFeature } from '../rollout-groups/group-feature.ts';
+import { groupActivities } from '../rollout-groups/group-progress.ts';
+import { groupRoutes } from '../rollout-groups/group-routes.ts';
 import { activityHeartbeats } from '../rollouts/attempt/activity-heartbeats.ts';
 import { lateRollbacks } from '../rollouts/attempt/late-rollbacks.ts';
 import { maintenanceCleanup } from '../rollouts/attempt/maintenance-cleanup.ts';
@@ -77,35 +76,38 @@ export interface Parts extends Services {
 
 /** Every feature of the control plane. Each role picks the parts that it runs. */
 export function composeFeatures(parts: Parts): Feature[] {
-  const { db, chains, chainHealth } = parts;
+  const { db, chains, chainHealth, config } = parts;
+  const consumers = { nats: config.nats !== null, traces: config.tracesUrl !== null };
+  const sources = sourcesOf(parts);
   return [
     rolloutsFeature(parts),
-    groupFeature(db, sourcesOf(parts)),
-    plansFeature(parts),
-    { name: 'policies', routes: policyRoutes(db) },
-    { name: 'overrides', routes: overrideRoutes(db, chains) },
-    { name: 'nodes', routes: nodeRoutes(db, chains) },
-    { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
-    { name: 'uploads', routes: uploadRoutes(db, chains) },
-    { name: 'agent-upgrades', routes: agentRoutes(db), reconcilers: [agentUpgradeLoop(db)] },
-    { name: 'approvals', routes: approvalRoutes(db) },
-    { name: 'overview', routes: overviewRoutes(db, chains) },
-    chainsFeature(parts, parts.config.configPollMs, parts.config.manualRollouts),
-    { name: 'incidents', routes: incidentRoutes(db, parts.config.runbooks) },
+    {
+      name: 'rollout-groups',
+      routes: (api) => groupRoutes(api, { db, sources }),
+      activities: { ...groupActivities(db, parts.targets) },
+    },
+    { name: 'rollout-plans', routes: (api) => planRoutes(api, { db, sources, reads: sources.files }) },
+    { name: 'policies', routes: (api) => policyRoutes(api, db) },
+    { name: 'overrides', routes: (api) => overrideRoutes(api, db, chains) },
+    { name: 'nodes', routes: (api) => nodeRoutes(api, db, chains) },
+    { name: 'enrollment', routes: (api) => enrollmentRoutes(api, db, chainsFromPresets(chains)) },
+    { name: 'uploads', routes: (api) => uploadRoutes(api, db, chains) },
+    { name: 'agent-upgrades', routes: (api) => agentRoutes(api, db), reconcilers: [agentUpgradeLoop(db)] },
+    { name: 'approvals', routes: (api) => approvalRoutes(api, db) },
+    { name: 'overview', routes: (api) => overviewRoutes(api, db, chains) },
+    chainsFeature(parts, config.configPollMs, config.manualRollouts),
+    { name: 'incidents', routes: (api) => incidentRoutes(api, db, config.runbooks) },
     healthFeature(parts, chainHealth),
     eventsFeature(parts),
     notificationsFeature(parts),
     temporalFeature(parts),
-    { name: 'auth', routes: accessRoutes(db) },
+    { name: 'auth', routes: (api) => accessRoutes(api, db) },
     { name: 'staging', reconcilers: [stagingLoop(db, parts.targets, parts.log)] },
-    upcomingFeature(parts, { chains, manifests: parts.manifests, manualRollouts: parts.config.manualRollouts }),
-    {
-      name: 'governance',
-      reconcilers: [governanceLoop(parts, chains, guardedFetch(parts.config.sources.privateOrigins))],
-    },
-    internetSourcesFeature(parts, parts, parts.config.sources),
-    { name: 'auto-upgrades', reconcilers: [automaticUpgrades(parts, sourcesOf(parts))] },
-    retentionFeature(parts),
+    upcomingFeature(parts, sources.files),
+    { name: 'governance', reconcilers: [governanceLoop(parts, chains, guardedFetch(config.sources.privateOrigins))] },
+    internetSourcesFeature(parts, parts, config.sources),
+    { name: 'auto-upgrades', reconcilers: [automaticUpgrades(parts, sources)] },
+    { name: 'retention', reconcilers: [retention(db, config.keep, consumers)] },
     tracingFeature(parts),
     upcomingOutputsFeature(db, chains, metrics),
   ];
@@ -120,7 +122,7 @@ function rolloutsFeature(parts: Parts): Feature {
   const sources = sourcesOf(parts);
   return {
     name: 'rollouts',
-    routes: rolloutRoutes({ db, sources, reads: { chains, manifests } }),
+    routes: (api) => rolloutRoutes(api, { db, sources, reads: { chains, manifests } }),
     activities: { ...rolloutActivities(db, targets), ...nodeUpgradeActivities(db, targets) },
     reconcilers: [
       maintenanceCleanup(db, config.maintenanceCleanupMs),
@@ -132,23 +134,12 @@ function rolloutsFeature(parts: Parts): Feature {
   };
 }
 
-function plansFeature(parts: Parts): Feature {
-  const { db, chains, manifests } = parts;
-  const routes = planRoutes({ db, sources: sourcesOf(parts), reads: { chains, manifests } });
-  return { name: 'rollout-plans', routes };
-}
-
 function eventsFeature({ db, log, notifications, eventPublisher }: Parts): Feature {
   return {
     name: 'events',
-    routes: eventRoutes({ db, notifications, log }),
+    routes: (api) => eventRoutes(api, { db, notifications, log }),
     reconcilers: [eventRelay(db), ...(eventPublisher ? [natsPublication(db, eventPublisher)] : [])],
   };
-}
-
-function retentionFeature({ db, config }: Parts): Feature {
-  const consumers = { nats: config.nats !== null, traces: config.tracesUrl !== null };
-  return { name: 'retention', reconcilers: [retention(db, config.keep, consumers)] };
 }
 
 function tracingFeature({ db, config }: Parts): Feature {
@@ -161,7 +152,7 @@ function tracingFeature({ db, config }: Parts): Feature {
 function notificationsFeature({ db, log, channels = [] }: Parts): Feature {
   return {
     name: 'notifications',
-    routes: notificationRoutes(db),
+    routes: (api) => notificationRoutes(api, db),
     reconcilers: [
       channelRegistration(db, channels),
       ...channels.map(({ config, channel }) => channelDispatch({ db, log }, config, channel)),

@@ -1,8 +1,8 @@
 import { chmodSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Config, DevConfig } from '../config/config.ts';
-import { dataDirOf, type LocalState, postgresFolder } from '../dev/data-directory.ts';
-import { NatsServer, natsProgram } from '../dev/nats-server.ts';
+import { dataDirOf, type LocalState, postgresFolder } from '../embedded/data-directory.ts';
+import { NatsServer, natsProgram } from '../embedded/nats-server.ts';
 import { type Later, localLog, runSingleMachine, say } from './single-machine.ts';
 
 /** Runs everything on loopback for trying it out, with Temporal's web UI and, if it is installed, NATS. */

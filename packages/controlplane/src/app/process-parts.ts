@@ -1,7 +1,7 @@
 import { sql } from 'kysely';
 import type { Config } from '../config/config.ts';
 import { GoTemplateRenderer } from '../config-rendering/go-template-renderer.ts';
-import { renderForNodes } from '../config-rendering/render-for-nodes.ts';
+import { renderForNodes } from '../config-rendering/render-configs.ts';
 import { payloadCipher } from '../db/payload-cipher.ts';
 import { NatsPublisher } from '../events/nats-publisher.ts';
 import type { Logger } from '../feature/feature.ts';

@@ -33,10 +33,10 @@ export class ReconcilerRunner {
     this.#leadership = new Leadership({
       databaseUrl: options.databaseUrl,
       log: options.log,
-      names: [...new Set(options.reconcilers.filter(({ runs }) => runs === 'leader').map(({ name }) => name))],
+      names: [...new Set(options.reconcilers.filter(({ runs }) => runs !== 'shared').map(({ name }) => name))],
       times: options.leaseTimes,
       onElected: (name) => {
-        for (const loop of this.#loops) if (loop.name === name) loop.wake();
+        for (const loop of this.#loops) if (loop.reconciler.name === name) loop.wake();
       },
     });
     this.#loops = options.reconcilers.map((reconciler) => new Loop(reconciler, options.log, this.#leadership));
@@ -48,7 +48,8 @@ export class ReconcilerRunner {
       log.warn({ err: error }, 'Postgres LISTEN connection lost; reconnecting'),
     );
     for (const loop of this.#loops) {
-      if (loop.wokenBy !== null) await this.#notifications.listen(loop.wokenBy, () => loop.wake());
+      const { wokenBy } = loop.reconciler;
+      if (wokenBy) await this.#notifications.listen(wokenBy, () => loop.wake());
     }
     this.#leadership.start();
     this.#running = Promise.all(this.#loops.map((loop) => loop.run()));
@@ -64,7 +65,7 @@ export class ReconcilerRunner {
 }
 
 class Loop {
-  readonly #reconciler: Reconciler;
+  readonly reconciler: Reconciler;
   readonly #log: Logger;
   readonly #leadership: Leadership;
   #stopped = false;
@@ -73,17 +74,9 @@ class Loop {
   #failures = 0;
 
   constructor(reconciler: Reconciler, log: Logger, leadership: Leadership) {
-    this.#reconciler = reconciler;
+    this.reconciler = reconciler;
     this.#log = log;
     this.#leadership = leadership;
-  }
-
-  get name(): string {
-    return this.#reconciler.name;
-  }
-
-  get wokenBy(): string | null {
-    return this.#reconciler.wokenBy;
   }
 
   wake(): void {
@@ -93,7 +86,7 @@ class Loop {
 
   stop(): void {
     this.#stopped = true;
-    this.#reconciler.abort?.();
+    this.reconciler.abort?.();
     this.#wakeUp?.();
   }
 
@@ -101,7 +94,7 @@ class Loop {
     while (!this.#stopped) {
       this.#woken = false;
       const pauseMs = await this.#runOnce();
-      const { restMs = 0 } = this.#reconciler;
+      const { restMs = 0 } = this.reconciler;
       if (restMs > 0) await this.#sleep(restMs, { evenIfWoken: true });
       if (pauseMs > 0 && !this.#woken) await this.#sleep(pauseMs);
     }
@@ -109,21 +102,21 @@ class Loop {
 
   /** @returns how long to sleep unless woken; 0 runs again at once */
   async #runOnce(): Promise<number> {
-    const { name, runs } = this.#reconciler;
+    const { name, runs } = this.reconciler;
     const started = Date.now();
     const fence = this.#leadership.fenceOf(name);
-    if (runs === 'leader' && !fence) return this.#reconciler.intervalMs;
-    const run = (): Promise<number> => this.#reconciler.run(new Date());
+    if (runs !== 'shared' && !fence) return this.reconciler.intervalMs;
+    const run = (): Promise<number> => this.reconciler.run(new Date());
     try {
       const did = await (fence ? behindFence(fence, run) : run());
       this.#failures = 0;
       countReconcilerRun(name, 'ok', did, Date.now() - started);
-      if (did === 0) return this.#reconciler.intervalMs;
+      if (did === 0) return this.reconciler.intervalMs;
       this.#log.info({ reconciler: name, did, ms: Date.now() - started }, `${name} processed ${did}`);
       return 0;
     } catch (error) {
       if (fence?.signal.aborted) return 0; // The run was interrupted, and the next leader repeats it.
-      if (this.#stopped && this.#reconciler.abort) return 0;
+      if (this.#stopped && this.reconciler.abort) return 0;
       this.#failures += 1;
       countReconcilerRun(name, 'error', 0, Date.now() - started);
       const pauseMs = backoffMs(ERROR_BACKOFF, this.#failures - 1);

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { createEnrollmentTokenSchema } from '@hoodcloud/contracts/http/enrollment';
 import { type Command, InvalidArgumentError } from 'commander';
-import { hasEmbeddedDatabase, type LocalState, readState } from '../dev/data-directory.ts';
+import { hasEmbeddedDatabase, type LocalState, readState } from '../embedded/data-directory.ts';
 import {
   addressing,
   flagsText,
@@ -60,7 +60,7 @@ function reinstallAdvice(): string {
 
 /** @param newHosts hosts that have joined before do not count */
 async function sayJoinLine({ url, api_key }: LocalState, newHosts: number): Promise<void> {
-  const line = await (await import('../server/join-line.ts')).createJoinLine(url, api_key, newHosts);
+  const line = await (await import('../server/service.ts')).createJoinLine(url, api_key, newHosts);
   say(`\nWithin an hour, run this as root on each host. It contains a secret.\n\n${line}\n`);
 }
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { ConfigError } from '../config/config.ts';
-import { DataDirectoryError, dataDirOf, hasEmbeddedDatabase, type LocalState } from '../dev/data-directory.ts';
+import { DataDirectoryError, dataDirOf, hasEmbeddedDatabase, type LocalState } from '../embedded/data-directory.ts';
 import { lastAddress, provideGatewayIdentity } from '../server/gateway-identity.ts';
 import { logInLocally } from '../server/local-login.ts';
 import { makeDataDirectory } from '../server/private-directory.ts';

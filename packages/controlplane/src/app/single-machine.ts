@@ -16,10 +16,10 @@ import {
   temporalFolder,
   tryLock,
   writeState,
-} from '../dev/data-directory.ts';
-import { PostgresServer } from '../dev/postgres-server.ts';
-import { type Restartable, supervise } from '../dev/supervise.ts';
-import { TemporalServer } from '../dev/temporal-server.ts';
+} from '../embedded/data-directory.ts';
+import { PostgresServer } from '../embedded/postgres-server.ts';
+import { type Restartable, supervise } from '../embedded/supervise.ts';
+import { TemporalServer } from '../embedded/temporal-server.ts';
 import type { Logger } from '../feature/feature.ts';
 import { ProblemError } from '../http/problem-error.ts';
 import { processLog } from '../telemetry/process-log.ts';

@@ -1,5 +1,4 @@
-import { installTemporalRuntime } from '../temporal/temporal-runtime.ts';
-import { startTemporalWorker } from '../temporal/temporal-worker.ts';
+import { installTemporalRuntime, startTemporalWorker } from '../temporal/temporal-worker.ts';
 import { loadWorkflowBundle } from '../temporal/workflow-bundle.ts';
 import { composeFeatures } from './compose.ts';
 import type { ProcessParts } from './process-parts.ts';

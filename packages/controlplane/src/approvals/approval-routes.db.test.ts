@@ -5,7 +5,7 @@ import { insertGroup } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createApiKey } from '../auth/api-keys.ts';
-import { json } from '../db/json.ts';
+import { json } from '../db/database.ts';
 import { ApiFixture } from '../testing/http/api-fixture.ts';
 
 const WAITS = json({ kind: 'wait', until: null, reasons: [reason('waiting_for_approval')] });

@@ -1,6 +1,5 @@
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { policyAuthorOf } from './policy-actor.ts';
 
 /** Whether an actor is an API key or a signed-in user, as opposed to the control plane or a manual signal. */
 export function isPerson(actor: string): boolean {
@@ -43,4 +42,14 @@ async function lineageOf(db: Db, actor: string): Promise<Ancestor[]> {
     )
     select actor, distant from lineage`.execute(db);
   return rows.filter((row) => row.actor === actor || isPerson(row.actor));
+}
+
+/** The actor of what a policy does. It names whoever last changed the policy, who answers for it. */
+export function policyActor(policy: string, author: string): string {
+  return `policy:${policy} (${author})`;
+}
+
+/** The author of the policy that an actor stands for; null for any other actor. */
+export function policyAuthorOf(actor: string): string | null {
+  return /^policy:\S+ \((.+)\)$/s.exec(actor)?.[1] ?? null;
 }

@@ -3,7 +3,7 @@ import type { Selectable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { ScopeGrantsTable } from '../db/generated/tables.ts';
 import { appendEvent } from '../events/append-event.ts';
-import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import { timestamp, timestampOrNull } from '../http/views.ts';
 
 export interface NewScopeGrant {
   /** `sub` of the tokens. */

@@ -14,7 +14,6 @@ import { clearOldDecisions, reportDecision } from './report-decisions.ts';
 import { type AutomaticSources, startUpgrade } from './start-upgrade.ts';
 import { withdrawableRollouts, withdrawRollout } from './withdraw-rollouts.ts';
 
-const INTERVAL_MS = 5_000;
 /** A refused rollout is tried again after this long, since its cause may have been fixed. */
 export const RETRY_REFUSED_MS = 60_000;
 const LONGEST_REFUSAL = 1000;
@@ -52,7 +51,7 @@ export function automaticUpgrades(services: Services, sources: AutomaticSources)
     await clearOldDecisions(db, decided, skipped);
     return 0; // a chain takes one rollout at a time, so running again at once would not help
   };
-  return { name: 'automatic-upgrades', intervalMs: INTERVAL_MS, wokenBy: null, runs: 'leader', run };
+  return { name: 'automatic-upgrades', intervalMs: 5_000, run };
 }
 
 async function chainsToDecide(db: Db, policies: readonly ActingPolicy[]): Promise<string[]> {

@@ -1,5 +1,5 @@
 import { type AutomaticUpgrade, automaticUpgradeSchema } from '@hoodcloud/contracts/http/automatic-upgrade-policy';
-import { policyActor } from '../auth/policy-actor.ts';
+import { policyActor } from '../auth/same-person.ts';
 import type { Db } from '../db/database.ts';
 
 /** The actor that stops rollouts and raises incidents, which it also does where no policy applies. */

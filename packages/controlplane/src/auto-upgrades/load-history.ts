@@ -6,7 +6,7 @@ import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { isSameVersion } from '@hoodcloud/domain/upcoming/claims';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { sql } from 'kysely';
-import { policyAuthorOf } from '../auth/policy-actor.ts';
+import { policyAuthorOf } from '../auth/same-person.ts';
 import type { Db } from '../db/database.ts';
 import { HANDOVER_ACTOR } from '../staging/end-handovers.ts';
 import { AUTOMATIC_ACTOR } from './automatic-policies.ts';

@@ -4,7 +4,7 @@ import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import { resolveIncidentOf } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
-import { noteAutomatic } from '../upcoming/store/automatic-note.ts';
+import { noteAutomatic } from '../upcoming/store/entries.ts';
 import { AUTOMATIC_ACTOR } from './automatic-policies.ts';
 
 const incidentKey = (upcomingId: string): string => `automatic_upgrade:${upcomingId}`;

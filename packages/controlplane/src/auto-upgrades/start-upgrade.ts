@@ -8,7 +8,7 @@ import { createRollout } from '../rollouts/create/create-rollout.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { type AdoptionFiles, adoptDraft } from '../upcoming/adopt-draft.ts';
 import { refreshCalendar } from '../upcoming/refresh-calendar.ts';
-import { linkRollout } from '../upcoming/store/rollout-links.ts';
+import { linkRollout } from '../upcoming/store/entries.ts';
 import { type ActingPolicy, loadActingPolicies } from './automatic-policies.ts';
 import { decideChain } from './decide-chain.ts';
 

@@ -6,7 +6,7 @@ import { isSameHeight } from '@hoodcloud/domain/fork/fork-position';
 import { hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { ACTIVE_ROLLOUT_STATUSES, isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
-import { policyAuthorOf } from '../auth/policy-actor.ts';
+import { policyAuthorOf } from '../auth/same-person.ts';
 import type { Database, Db } from '../db/database.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 import { requestGroupControl } from '../rollout-groups/request-group-control.ts';
@@ -150,7 +150,6 @@ async function stop(tx: Db, sources: RolloutSources, rollout: RolloutRow, { cont
   await openIncident(tx, {
     category: 'automatic_upgrade',
     severity: 'warning',
-    nodeId: null,
     rolloutId: id,
     dedupeKey: `upgrade_withdrawn:${id}`,
     summary: `${chain}, ${rollout.binary_name} ${rollout.target_version}: ${messageOf(withdrawn)}`,

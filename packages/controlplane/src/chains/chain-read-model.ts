@@ -7,7 +7,7 @@ import { ANY_NODE_TYPE } from '@hoodcloud/domain/node/node-types';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import { timestamp, timestampOrNull } from '../http/views.ts';
 import type { ChainFiles, ChainReaders } from '../manifests/chain-files.ts';
 import { problemsOf } from '../manifests/file-reader.ts';
 import type { InspectedManifest } from '../manifests/manifest-reader.ts';

@@ -1,4 +1,4 @@
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ChainFileList, ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
@@ -66,6 +66,21 @@ async function waitSecondsElsewhere(chain: string): Promise<number> {
     await snapshots.close();
   }
 }
+
+it('a directory of manifests that cannot be listed is an incident, and not an empty directory', async () => {
+  await write('closed/profile.yaml', profile('closed'));
+  await mkdir(join(api.configDir, 'upgrades'), { recursive: true });
+  // A link to itself fails for root too, unlike a missing permission.
+  await symlink('closed', join(api.configDir, 'upgrades/closed'));
+  expect(await poll()).toMatchObject([
+    { summary: expect.stringContaining('upgrades/closed: the directory cannot be read (ELOOP)') },
+  ]);
+  expect(JSON.stringify(await view('closed'))).toContain('ELOOP');
+  await remove('upgrades/closed');
+  expect(await poll()).toEqual([]);
+  await remove('closed');
+  expect(await poll()).toEqual([]);
+});
 
 describe('a damaged profile', () => {
   it('leaves the snapshot in force, blocks no control, and has one incident until it is fixed', async () => {

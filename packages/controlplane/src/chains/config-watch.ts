@@ -27,7 +27,6 @@ export function configWatch(db: Database, snapshots: ConfigSnapshots, intervalMs
     name: 'config-watch',
     intervalMs,
     wokenBy: STORED_FILES_CHANNEL,
-    runs: 'leader',
     run: async (now) => {
       const faults = await loadFaults(snapshots);
       firstSeen = new Map([...faults.keys()].map((key) => [key, firstSeen.get(key) ?? now.getTime()]));
@@ -83,8 +82,6 @@ async function report(tx: Db, dedupeKey: string, fault: Fault): Promise<void> {
     ...text,
     category: 'config_invalid',
     severity: 'warning',
-    nodeId: null,
-    rolloutId: null,
     dedupeKey,
     reason: reason('config_invalid', { error: firstError(fault) }),
     actor: ACTOR,

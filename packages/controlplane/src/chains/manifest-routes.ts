@@ -28,71 +28,58 @@ export interface ManifestRouteParts {
   readonly manualRollouts: 'allow' | 'deny';
 }
 
-const tags = ['chains'];
-
 /** Routes for clients that write manifests. */
-export function manifestRoutes(parts: ManifestRouteParts): (api: FastifyInstance) => void {
-  return (api) => {
-    route(api, 'GET', '/chains/:id/components/:binary/release-settings', {
-      scope: 'read',
-      operationId: 'getReleaseSettings',
-      summary: 'Get where a component’s releases are published',
-      description:
-        'Returns the release source of the component’s preset and profile, the keys that must have signed a ' +
-        'download, and whether an unsigned manifest can be stored.',
-      tags,
-      params: componentParamsSchema,
-      response: { 200: releaseSettingsSchema },
-      handler: ({ params }) => releaseSettings(parts, params.id, params.binary),
-    });
-    route(api, 'PUT', '/chains/:id/components/:binary', {
-      scope: 'admin',
-      operationId: 'putChainComponent',
-      summary: 'Add a client to a chain’s stored profile',
-      description:
-        'Lists a client that nodes of the chain run, or gives it another preset. Sending the same request again ' +
-        'changes nothing. Fails with 409 `profile_not_stored` if the profile is in the config directory.',
-      tags,
-      params: componentParamsSchema,
-      ...mutationSchema,
-      body: putComponentSchema,
-      response: { 200: chainComponentSchema },
-      handler: async (request, reply) => {
-        await requireChain(parts.chains, request.params.id);
-        return mutate(parts.db, {
-          request,
-          reply,
-          status: 200,
-          work: (tx) => putComponent(tx, parts.chains, { ...request.params, ...request.body, actor: actorOf(request) }),
-        });
-      },
-    });
-    route(api, 'PUT', '/chains/:id/manifests/:upgradeId', {
-      scope: 'admin',
-      operationId: 'putManifest',
-      summary: 'Store an upgrade manifest',
-      description:
-        'Validates a manifest and stores it in the control plane. Sending the same one again changes nothing. ' +
-        'A different one fails with `chain_file_exists` unless `replace` is set, and a file of the config ' +
-        'directory is never replaced. Without a signature by one of `HOODCLOUD_MANIFEST_KEYS`, a manifest has ' +
-        'the authority of a manual rollout: it is refused if those are denied, it cannot set `hooks`, ' +
-        '`config_edits` or `container`, and its `released_at` does not count towards a minimum release age.',
-      tags,
-      params: manifestParamsSchema,
-      ...mutationSchema,
-      body: putManifestSchema,
-      response: { 200: manifestSchema },
-      handler: async (request, reply) => {
-        await requireChain(parts.chains, request.params.id);
-        return mutate(parts.db, {
-          request,
-          reply,
-          status: 200,
-          work: (tx) => putManifest(tx, parts, { ...request.params, ...request.body, actor: actorOf(request) }),
-        });
-      },
-    });
-  };
+export function manifestRoutes(api: FastifyInstance, parts: ManifestRouteParts): void {
+  route(api, 'GET', '/chains/:id/components/:binary/release-settings', {
+    scope: 'read',
+    operationId: 'getReleaseSettings',
+    summary: 'Get where a component’s releases are published',
+    description:
+      'Returns the release source of the component’s preset and profile, the keys that must have signed a ' +
+      'download, and whether an unsigned manifest can be stored.',
+    params: componentParamsSchema,
+    response: { 200: releaseSettingsSchema },
+    handler: ({ params }) => releaseSettings(parts, params.id, params.binary),
+  });
+  route(api, 'PUT', '/chains/:id/components/:binary', {
+    scope: 'admin',
+    operationId: 'putChainComponent',
+    summary: 'Add a client to a chain’s stored profile',
+    description:
+      'Lists a client that nodes of the chain run, or gives it another preset. Sending the same request again ' +
+      'changes nothing. Fails with 409 `profile_not_stored` if the profile is in the config directory.',
+    params: componentParamsSchema,
+    ...mutationSchema,
+    body: putComponentSchema,
+    response: { 200: chainComponentSchema },
+    handler: async (request, reply) => {
+      await requireChain(parts.chains, request.params.id);
+      return mutate(parts.db, reply, 200, (tx) =>
+        putComponent(tx, parts.chains, { ...request.params, ...request.body, actor: actorOf(request) }),
+      );
+    },
+  });
+  route(api, 'PUT', '/chains/:id/manifests/:upgradeId', {
+    scope: 'admin',
+    operationId: 'putManifest',
+    summary: 'Store an upgrade manifest',
+    description:
+      'Validates a manifest and stores it in the control plane. Sending the same one again changes nothing. ' +
+      'A different one fails with `chain_file_exists` unless `replace` is set, and a file of the config ' +
+      'directory is never replaced. Without a signature by one of `HOODCLOUD_MANIFEST_KEYS`, a manifest has ' +
+      'the authority of a manual rollout: it is refused if those are denied, it cannot set `hooks`, ' +
+      '`config_edits` or `container`, and its `released_at` does not count towards a minimum release age.',
+    params: manifestParamsSchema,
+    ...mutationSchema,
+    body: putManifestSchema,
+    response: { 200: manifestSchema },
+    handler: async (request, reply) => {
+      await requireChain(parts.chains, request.params.id);
+      return mutate(parts.db, reply, 200, (tx) =>
+        putManifest(tx, parts, { ...request.params, ...request.body, actor: actorOf(request) }),
+      );
+    },
+  });
 }
 
 async function requireChain(source: ChainFiles, id: string): Promise<ChainFiles> {

@@ -3,13 +3,21 @@ import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wi
 import { MIN_SCHEDULE_TO_CLOSE_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
 import { AGENT_OPERATIONS, type AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { type Selectable, sql } from 'kysely';
-import type { Db } from '../db/database.ts';
+import type { Database, Db } from '../db/database.ts';
 import type { AgentCommandsTable } from '../db/generated/tables.ts';
+import { DUE_AT, MOST_PER_RUN, NOW, type OpenActivity } from '../temporal/heartbeat-timeout.ts';
 import type { AttemptRef } from '../workflows/activity-types.ts';
 import { attemptIdOf } from './attempt-id.ts';
-import type { AwaitedRow } from './awaited-row.ts';
 import { applyLateResult } from './command-result.ts';
 import { OPEN_COMMAND_STATUSES } from './command-store.ts';
+
+/** What the workflow of an attempt was waiting for. */
+export interface AwaitedRow {
+  readonly id: string;
+  readonly workflow_id: string;
+  /** No gateway has sent the upgrade command, so the host cannot have acted on it. */
+  readonly undelivered: boolean;
+}
 
 export type AgentCommandRow = Selectable<AgentCommandsTable>;
 
@@ -81,4 +89,34 @@ export async function reopenCommand(tx: Db, ref: AttemptRef): Promise<void> {
     .executeTakeFirst();
   const late = resultOf({ result: command?.late_result });
   if (command && late) await applyLateResult(tx, command, late);
+}
+
+export async function dueCommands(db: Database): Promise<OpenActivity[]> {
+  const due = db
+    .selectFrom('agent_commands')
+    .select('id')
+    .where('status', 'in', ['pending', 'delivered', 'acknowledged'])
+    // A confirmation is awaited only while its attempt is still validating.
+    .where((eb) =>
+      eb.or([
+        eb('operation', 'in', ['UPGRADE', 'COMPENSATE']),
+        eb.and([
+          eb('operation', '=', 'CONFIRM'),
+          eb('rollout_node_id', 'in', eb.selectFrom('rollout_nodes').select('id').where('status', '=', 'validating')),
+        ]),
+      ]),
+    )
+    .where('deadline_at', '>', sql<Date>`clock_timestamp()`)
+    .where(DUE_AT, '<=', NOW)
+    .orderBy(DUE_AT)
+    .limit(MOST_PER_RUN)
+    .forNoKeyUpdate()
+    .skipLocked();
+  const rows = await db
+    .updateTable('agent_commands')
+    .set({ heartbeat_forwarded_at: NOW })
+    .where('id', '=', sql<string>`any(array${due})`)
+    .returning(['id', 'workflow_id', 'action_index', 'action_name', 'progress_pct'])
+    .execute();
+  return rows.map(({ id, workflow_id, ...details }) => ({ workflowId: workflow_id, activityId: id, details }));
 }

@@ -1,8 +1,7 @@
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { AGENT_OPERATIONS, isOfAttempt } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
-import type { Database } from '../db/database.ts';
-import { databaseNow } from '../db/database-clock.ts';
+import { type Database, databaseNow } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { completeActivity } from '../temporal/temporal-outbox.ts';
@@ -20,7 +19,6 @@ export function commandExpiry(db: Database): Reconciler {
   return {
     name: 'command-expiry',
     intervalMs: 5000,
-    wokenBy: null,
     runs: 'shared',
     run: async () => {
       await extendBusy(db);

@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import type { Config } from './config.ts';
 import { DEV_SETTINGS, SECRETS, SETTINGS } from './config-schema.ts';
 
 const HEAD = `<!-- Written by \`npm run generate\` from packages/controlplane/src/config/config-schema.ts; do not edit. -->
@@ -48,4 +49,30 @@ function defaultOf(field: z.ZodType): string {
   if (!empty.success) return 'must be set';
   const none = empty.data === undefined || (Array.isArray(empty.data) && empty.data.length === 0);
   return none ? 'none' : `\`${String(empty.data)}\``;
+}
+
+const HIDDEN: ReadonlySet<string> = new Set(SECRETS);
+
+/**
+ * Lists the settings that are set, one per line, followed by any unknown `HOODCLOUD_` variables.
+ * @param settings the result of `settingsFrom`
+ */
+export function configSummary(settings: Readonly<Record<string, string>>): string[] {
+  const names = Object.keys(SETTINGS.shape);
+  const given = names.filter((name) => settings[name] !== undefined);
+  const strangers = Object.keys(settings).filter((name) => name.startsWith('HOODCLOUD_') && !names.includes(name));
+  return [
+    ...given.map((name) => `${name} = ${HIDDEN.has(name) ? '(secret)' : settings[name]}`),
+    ...strangers
+      .filter((name) => name !== 'HOODCLOUD_CONFIG')
+      .map((name) => `${name} is not a control plane setting; check the spelling`),
+  ];
+}
+
+/** Settings that are valid, but probably do not do what was meant. */
+export function configWarnings({ manifestKeys, manualRollouts }: Config): string[] {
+  if (manifestKeys.length === 0 || manualRollouts === 'deny') return [];
+  return [
+    'manual rollouts bypass HOODCLOUD_MANIFEST_KEYS; set HOODCLOUD_MANUAL_ROLLOUTS=deny to require signed manifests',
+  ];
 }

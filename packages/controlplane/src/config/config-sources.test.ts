@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { readConfig } from './config.ts';
+import { configSummary } from './config-reference.ts';
 import { settingsFrom } from './config-sources.ts';
-import { configSummary } from './config-summary.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-config-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,7 +1,7 @@
 import { manifestSigner } from '@hoodcloud/testkit/manifest-signer';
 import { expect, it } from 'vitest';
 import { ConfigError, readConfig, readDevConfig } from './config.ts';
-import { configWarnings } from './config-summary.ts';
+import { configWarnings } from './config-reference.ts';
 
 const ENOUGH = { DATABASE_URL: 'postgres://db/hoodcloud', HOODCLOUD_CONFIG_DIR: '/etc/hoodcloud/chains' };
 

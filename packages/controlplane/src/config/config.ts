@@ -5,7 +5,7 @@ import type { z } from 'zod';
 import type { JwtSettings } from '../auth/jwt.ts';
 import { jwtSettings } from '../auth/jwt-settings.ts';
 import type { OidcSettings } from '../auth/oidc-discovery.ts';
-import type { NatsSettings } from '../events/nats-settings.ts';
+import type { NatsSettings } from '../events/nats-connection.ts';
 import type { TemporalAddress } from '../temporal/temporal-connection.ts';
 import { type BucketSettings, bucketSettings } from './bucket-settings.ts';
 import { DEV_SETTINGS, SETTINGS } from './config-schema.ts';

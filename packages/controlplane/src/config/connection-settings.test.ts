@@ -3,7 +3,7 @@ import pg from 'pg';
 import { afterAll, expect, it } from 'vitest';
 import { TestAuthority } from '../testing/gateway/certificates.ts';
 import { type Config, readConfig } from './config.ts';
-import { configSummary } from './config-summary.ts';
+import { configSummary } from './config-reference.ts';
 
 const read = (env: NodeJS.ProcessEnv): Config =>
   readConfig({ DATABASE_URL: 'postgres://db/name', HOODCLOUD_CONFIG_DIR: '/chains', ...env });

@@ -1,4 +1,12 @@
-import { Kysely, PostgresAdapter, PostgresDialect, type PostgresPoolClient, type Transaction } from 'kysely';
+import {
+  Kysely,
+  PostgresAdapter,
+  PostgresDialect,
+  type PostgresPoolClient,
+  type RawBuilder,
+  sql,
+  type Transaction,
+} from 'kysely';
 import pg from 'pg';
 import { Connection, SERVER_KEEPALIVE } from './connection.ts';
 import { currentFence, FencedQueries } from './fence.ts';
@@ -72,4 +80,27 @@ class Dialect extends PostgresDialect {
   override createAdapter(): PostgresAdapter {
     return new AdapterWithoutMigrationLock();
   }
+}
+
+/** Runs the work in the caller's transaction, or in a new one if the caller has none. */
+export function inTransaction<Result>(db: Db, work: (tx: Db) => Promise<Result>): Promise<Result> {
+  return db.isTransaction ? work(db) : db.transaction().execute(work);
+}
+
+/** A value for a jsonb column. Needed because the driver would send an array as a Postgres array. */
+export function json(value: unknown): RawBuilder<unknown> {
+  return sql`${JSON.stringify(value)}::jsonb`;
+}
+
+/** Case-insensitive substring match on a column such as `n.name`. `%` and `_` are not wildcards. */
+export function containsText(column: string, part: string) {
+  return sql<boolean>`position(lower(${part}) in lower(${sql.ref(column)})) > 0`;
+}
+
+/** The database time in epoch milliseconds. Rules compare it with timestamps that the database wrote. */
+export async function databaseNow(db: Db): Promise<number> {
+  const { rows } = await sql<{ now: Date }>`select clock_timestamp() as now`.execute(db);
+  const now = rows[0]?.now;
+  if (!now) throw new Error('the database did not return the current time');
+  return now.getTime();
 }

@@ -36,7 +36,7 @@ export async function checkListen(check: ListenCheck, waitMs = WAIT_MS): Promise
   while (!done.aborted) {
     // A database that is down is reported elsewhere, and says nothing about NOTIFY.
     const sent = await sql`select pg_notify(${CHANNEL}, ${id})`.execute(db).catch(() => null);
-    await sleep(waitMs, undefined, { signal: done }).catch(() => undefined);
+    await sleep(waitMs, undefined, { signal: done }).catch(() => undefined); // an abort only ends the wait
     if (!sent || done.aborted) continue;
     misses += 1;
     if (misses === MISSES) check.report(check.hasDirectUrl ? WITH_DIRECT_URL : WITHOUT_DIRECT_URL);

@@ -99,7 +99,7 @@ export class Notifications {
   /** The driver prints a deprecation warning when queries overlap on one connection. */
   #inTurn(client: Connection, text: string): Promise<unknown> {
     const answer = this.#lastQuery.then(() => client.queryWithin(this.#times.timeoutMs, text));
-    this.#lastQuery = answer.catch(() => undefined);
+    this.#lastQuery = answer.catch(() => undefined); // the caller gets the error
     return answer;
   }
 

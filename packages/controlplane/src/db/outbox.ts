@@ -1,5 +1,6 @@
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import type { Transaction } from 'kysely';
+import { groupBy } from './batched.ts';
 import type { Database } from './database.ts';
 import type { Tables } from './generated/tables.ts';
 
@@ -25,8 +26,9 @@ export interface Outbox<Row> {
 export async function deliverBatch<Row>(db: Database, outbox: Outbox<Row>, limit: number): Promise<number> {
   return db.transaction().execute(async (tx) => {
     const rows = await outbox.claim(tx, limit);
+    const groups = groupBy(rows, (row) => outbox.addressOf(row));
     const outcomes = await Promise.all(
-      [...groupByAddress(outbox, rows).values()].map(async (group) => ({ group, error: await attempt(outbox, group) })),
+      [...groups.values()].map(async (group) => ({ group, error: await attempt(outbox, group) })),
     );
     const delivered = outcomes.flatMap(({ group, error }) => (error ? [] : group));
     if (delivered.length > 0) await outbox.settle(tx, delivered);
@@ -38,15 +40,6 @@ export async function deliverBatch<Row>(db: Database, outbox: Outbox<Row>, limit
 /** Exponential backoff with jitter, from 0.5 s up to 30 s. */
 export function retryDelayMs(attempts: number, random: () => number = Math.random): number {
   return Math.round(backoffMs({ firstMs: 500, capMs: 30_000, jitter: 0.5 }, attempts, random()));
-}
-
-function groupByAddress<Row>(outbox: Outbox<Row>, rows: readonly Row[]): Map<string, Row[]> {
-  const groups = new Map<string, Row[]>();
-  for (const row of rows) {
-    const address = outbox.addressOf(row);
-    groups.set(address, [...(groups.get(address) ?? []), row]);
-  }
-  return groups;
 }
 
 async function attempt<Row>(outbox: Outbox<Row>, [first]: readonly Row[]): Promise<Error | null> {

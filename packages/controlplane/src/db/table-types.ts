@@ -1,4 +1,5 @@
 import type { Pool } from 'pg';
+import { groupBy } from './batched.ts';
 
 /** One column as the catalogue shows it. */
 interface Column {
@@ -55,16 +56,10 @@ function interfaceName(table: string): string {
   return `${table.replace(/(^|_)(\w)/g, (_, __, letter: string) => letter.toUpperCase())}Table`;
 }
 
-function groupByTable(rows: readonly Column[]): Map<string, Column[]> {
-  const tables = new Map<string, Column[]>();
-  for (const row of rows) tables.set(row.table, [...(tables.get(row.table) ?? []), row]);
-  return tables;
-}
-
 /** TypeScript of every table of a migrated database, for kysely. */
 export async function generateTableTypes(pool: Pool): Promise<string> {
   const { rows } = await pool.query<Column>(COLUMNS);
-  const tables = groupByTable(rows);
+  const tables = groupBy(rows, ({ table }) => table);
   const lines = [
     '// Generated from the migrated database by `npm run generate`; do not edit.',
     "import type { Generated, GeneratedAlways } from 'kysely';",

@@ -1,12 +1,10 @@
 import type { EnrollmentTokenView } from '@hoodcloud/contracts/http/enrollment';
 import type { FoundHealth } from '@hoodcloud/contracts/presets/found-health';
 import { sql } from 'kysely';
-import type { Database, Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { type Database, type Db, json } from '../db/database.ts';
 import { platformOf } from '../db/storable-json.ts';
-import { appendEvent } from '../events/append-event.ts';
-import { replaceCredential } from '../nodes/agent-credentials.ts';
-import { hashAgentSecret } from '../nodes/agent-secret.ts';
+import { appendEvent, nodeSubject } from '../events/append-event.ts';
+import { hashAgentSecret, replaceCredential } from '../nodes/agent-credentials.ts';
 import { nameByDiscovery } from '../nodes/naming.ts';
 import { admitNode, noteJoined } from '../nodes/node-identity.ts';
 import { insertNode } from '../nodes/node-service.ts';
@@ -100,7 +98,7 @@ export async function approveNode(
   const needs = { chainId: node.chain_profile_id, nodeType: node.node_type, components };
   await prepareChain(tx, [needs as unknown as ChainNeeds], actor);
   const data = { reason: reason ?? null };
-  await appendEvent(tx, { kind: 'node_approved', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_approved', ...nodeSubject(nodeId), actor, data });
 }
 
 /** One at a time across gateways, so that two hosts never pick the same name or both make a chain's profile. */
@@ -224,7 +222,7 @@ async function recordJoin(
   await nameVersions(tx, nodeId, node.components, actor);
   await noteJoined(tx, nodeId, platformOf(host.platform));
   const data = { hostname: host.hostname, agent_version: host.agentVersion, ...host.platform };
-  await appendEvent(tx, { kind: 'node_joined', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_joined', ...nodeSubject(nodeId), actor, data });
 }
 
 /** Records the versions that the host discovered. */

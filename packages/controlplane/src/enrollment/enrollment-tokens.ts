@@ -3,12 +3,11 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { CreateEnrollmentTokenRequest, EnrollmentTokenView } from '@hoodcloud/contracts/http/enrollment';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { type Db, json } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
-import { timestamp, timestampOrNull } from '../http/timestamps.ts';
-import { hashAgentSecret } from '../nodes/agent-secret.ts';
+import { timestamp, timestampOrNull } from '../http/views.ts';
+import { hashAgentSecret } from '../nodes/agent-credentials.ts';
 import { beginMove } from './move-node.ts';
 
 /** Tells an enrollment token from a node's own join token, and lets secret scanners find a leaked one. */

@@ -1,6 +1,6 @@
 import { NodeDeparture, type ReportNodeRequest } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Database } from '../db/database.ts';
-import { hashAgentSecret } from '../nodes/agent-secret.ts';
+import { hashAgentSecret } from '../nodes/agent-credentials.ts';
 import { updateNode } from '../nodes/update-node.ts';
 import { lockEnrollments, nameVersions, type PrepareChain } from './enroll-host.ts';
 import { EnrollmentRefusedError, readComponents } from './enroll-request.ts';

@@ -1,8 +1,7 @@
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
-import type { Db } from '../db/database.ts';
-import { databaseNow } from '../db/database-clock.ts';
-import { appendEvent } from '../events/append-event.ts';
+import { type Db, databaseNow } from '../db/database.ts';
+import { appendEvent, nodeSubject } from '../events/append-event.ts';
 import { notFound } from '../http/problem-error.ts';
 import { revokeCredential } from '../nodes/agent-credentials.ts';
 import { isOnline } from '../nodes/liveness.ts';
@@ -16,18 +15,12 @@ import { requireIdle } from './remove-node.ts';
  * new host enrolls with that token. Silence never counts as the first step, because a validator signs without its agent.
  */
 
-class NodeMayRunError extends DomainError {
-  constructor(message: string) {
-    super('node_may_run', message, {});
-  }
-}
-
 /** Records that the node no longer runs on its old host. @throws DomainError `node_busy` */
 export async function moveOut(tx: Db, nodeId: string, by: 'host' | 'operator', actor: string): Promise<void> {
   await requireIdle(tx, nodeId, (await lockNode(tx, nodeId)).name, 'move');
   await noteMovedOut(tx, nodeId);
   const data = { confirmed_by: by };
-  await appendEvent(tx, { kind: 'node_moved_out', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_moved_out', ...nodeSubject(nodeId), actor, data });
 }
 
 /**
@@ -39,10 +32,11 @@ export async function beginMove(tx: Db, nodeId: string, oldHostIsOff: boolean, a
   if (moved_out_at === null || (await hasRunSince(tx, nodeId, moved_out_at))) {
     const advice = 'Run `hoodcloud-agent move-out` there, which stops the node and keeps it stopped.';
     if (isOnline(last_heartbeat_at, new Date(await databaseNow(tx)))) {
-      throw new NodeMayRunError(`${name} is still on its old host, which is online. ${advice}`);
+      throw new DomainError('node_may_run', `${name} is still on its old host, which is online. ${advice}`);
     }
     if (!oldHostIsOff) {
-      throw new NodeMayRunError(
+      throw new DomainError(
+        'node_may_run',
         `The agent of ${name} is offline, but the node may still run on its old host. ${advice} If that host is powered off and will never start the node again, add --old-host-is-off.`,
       );
     }

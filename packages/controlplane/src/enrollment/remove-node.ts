@@ -3,22 +3,11 @@ import { DomainError } from '@hoodcloud/domain/state/errors';
 import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { appendEvent } from '../events/append-event.ts';
+import { appendEvent, nodeSubject } from '../events/append-event.ts';
 import { resolveNodeIncidents } from '../incidents/incident-service.ts';
 import { revokeCredential } from '../nodes/agent-credentials.ts';
 import { noteRemoved } from '../nodes/node-identity.ts';
 import { transitionNode } from '../nodes/node-transition.ts';
-
-/** Without a connection, the host could neither report the outcome nor be told to cancel a staged swap. */
-class NodeBusyError extends DomainError {
-  constructor(name: string, rolloutId: string, verb: string) {
-    super(
-      'node_busy',
-      `Rollout ${rolloutId} is upgrading or has staged ${name}. Wait for it, or cancel it, then ${verb} the node.`,
-      { rollout_id: rolloutId },
-    );
-  }
-}
 
 /**
  * Takes a node out of the fleet and keeps its history. Has no effect on a removed or unknown node.
@@ -50,7 +39,7 @@ export async function removeNode(
   await revokeCredential(tx, nodeId);
   await resolveNodeIncidents(tx, nodeId, 'all', { actor, why: 'the node was removed' });
   const data = { name: node.name, reason: why ?? null };
-  await appendEvent(tx, { kind: 'node_removed', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_removed', ...nodeSubject(nodeId), actor, data });
 }
 
 /** @throws DomainError `node_busy` */
@@ -61,5 +50,10 @@ export async function requireIdle(tx: Db, nodeId: string, name: string, verb: st
        and (n.status in ('in_progress', 'validating')
             or (n.status = 'pending' and n.stage_state in ('staging', 'staged', 'armed')
                 and r.status = any(${[...ACTIVE_ROLLOUT_STATUSES]})))`.execute(tx);
-  if (rows[0] !== undefined) throw new NodeBusyError(name, rows[0].id, verb);
+  if (rows[0] !== undefined)
+    throw new DomainError(
+      'node_busy',
+      `Rollout ${rows[0].id} is upgrading or has staged ${name}. Wait for it, or cancel it, then ${verb} the node.`,
+      { rollout_id: rows[0].id },
+    );
 }

@@ -2,8 +2,7 @@ import type { EventKind, SubjectType } from '@hoodcloud/contracts/common/event-k
 import type { EventData } from '@hoodcloud/contracts/events/event-data';
 import { type Reason, type ReasonSeverity, severityOf } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { type Db, json } from '../db/database.ts';
 
 export interface NewEvent<Kind extends EventKind> {
   readonly kind: Kind;
@@ -48,4 +47,14 @@ function rowOf<Kind extends EventKind>(event: NewEvent<Kind>) {
     actor: event.actor,
     data: event.data ?? {},
   };
+}
+
+type Subject = Pick<NewEvent<EventKind>, 'subjectType' | 'subjectId' | 'nodeId' | 'rolloutId'>;
+
+export function nodeSubject(nodeId: string, rolloutId: string | null = null): Subject {
+  return { subjectType: 'node', subjectId: nodeId, nodeId, rolloutId };
+}
+
+export function rolloutSubject(rolloutId: string): Subject {
+  return { subjectType: 'rollout', subjectId: rolloutId, rolloutId };
 }

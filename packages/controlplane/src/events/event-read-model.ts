@@ -1,13 +1,11 @@
 import type { EventKind } from '@hoodcloud/contracts/common/event-kinds';
 import type { Page } from '@hoodcloud/contracts/common/fields';
-import type { AuditQuery, EventPage, EventView } from '@hoodcloud/contracts/http/events';
+import { type AuditQuery, type EventPage, type EventView, eventSchema } from '@hoodcloud/contracts/http/events';
 import { maskUrlSecretsIn } from '@hoodcloud/domain/release/masked-urls';
 import { sql } from 'kysely';
-import { containsText } from '../db/contains-text.ts';
-import type { Db } from '../db/database.ts';
+import { containsText, type Db } from '../db/database.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
-import { storedReason } from '../http/reason-view.ts';
-import { timestamp } from '../http/timestamps.ts';
+import { shownColumns, storedReason } from '../http/views.ts';
 
 /** The chain of an event that `selectEvents` returns. */
 const CHAIN = sql<string | null>`coalesce(r.chain_profile_id, g.chain_profile_id, n.chain_profile_id,
@@ -114,18 +112,10 @@ type EventRow = Awaited<ReturnType<ReturnType<typeof selectEvents>['executeTakeF
 
 function eventView(row: EventRow): EventView {
   return {
+    ...shownColumns(eventSchema, row),
     seq: row.published_seq ?? 0,
     kind: row.kind as EventKind,
-    subject_type: row.subject_type,
-    subject_id: row.subject_id,
-    rollout_id: row.rollout_id,
-    chain_profile_id: row.chain_profile_id,
-    node_id: row.node_id,
-    node_name: row.node_name,
     reason: storedReason(row.reason, maskUrlSecretsIn(row.reason_params)),
-    severity: row.severity,
-    actor: row.actor,
     data: maskUrlSecretsIn(row.data) as Record<string, unknown>,
-    occurred_at: timestamp(row.occurred_at),
   };
 }

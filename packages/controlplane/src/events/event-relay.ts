@@ -41,7 +41,6 @@ export function eventRelay(db: Database): Reconciler {
     intervalMs: 5000,
     wokenBy: 'events',
     restMs: REST_MS,
-    runs: 'leader',
     run: () => publishEvents(db),
   };
 }

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { startTestNats } from '@hoodcloud/testkit/nats';
 import { expect, it, onTestFinished } from 'vitest';
 import { readConfig } from '../config/config.ts';
-import { ChildServer, freePort } from '../dev/child-server.ts';
-import { natsProgram } from '../dev/nats-server.ts';
+import { ChildServer, freePort } from '../embedded/child-server.ts';
+import { natsProgram } from '../embedded/nats-server.ts';
 import { TestAuthority } from '../testing/gateway/certificates.ts';
 import { linkToNats } from './nats-connection.ts';
 

@@ -14,7 +14,18 @@ import {
   type NatsConnection,
   nanos,
 } from '@nats-io/transport-node';
-import type { NatsSettings } from './nats-settings.ts';
+
+/** How to reach NATS with JetStream. */
+export interface NatsSettings {
+  readonly servers: readonly string[];
+  readonly stream: string;
+  /** A file of `nsc` with the user's credentials; null: those of the URL, or none. */
+  readonly credentialsFile: string | null;
+  /** PEM file with the CA certificate of the servers. If null, the system's trust store is used. */
+  readonly authorityFile: string | null;
+  /** PEM files, read at each connection. */
+  readonly clientCertificate?: { readonly certFile: string; readonly keyFile: string };
+}
 
 const CONNECT_MS = 5000;
 const STREAM_NOT_FOUND = 10_059;

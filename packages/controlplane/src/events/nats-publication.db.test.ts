@@ -5,13 +5,12 @@ import { insertNode, insertRollout } from '@hoodcloud/testkit/rows';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { it as always, beforeEach, expect } from 'vitest';
-import { natsProgram } from '../dev/nats-server.ts';
+import { natsProgram } from '../embedded/nats-server.ts';
 import { degradations } from '../telemetry/degradations.ts';
 import { progressEvent } from '../testing/events/progress-event.ts';
 import { appendEvent } from './append-event.ts';
 import { publishEvents } from './event-relay.ts';
-import { natsPublication } from './nats-publication.ts';
-import { NatsPublisher } from './nats-publisher.ts';
+import { NatsPublisher, natsPublication } from './nats-publisher.ts';
 
 const SETTINGS = { stream: 'TEST', credentialsFile: null, authorityFile: null };
 

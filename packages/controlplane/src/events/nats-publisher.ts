@@ -1,8 +1,15 @@
 import { subjectOf } from '@hoodcloud/contracts/common/event-kinds';
 import { eventMessage, messageIdOf } from '@hoodcloud/contracts/events/event-message';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import { linkToNats, type NatsLink } from './nats-connection.ts';
-import type { NatsSettings } from './nats-settings.ts';
+import { Gauge } from 'prom-client';
+import type { Database } from '../db/database.ts';
+import type { Reconciler } from '../feature/feature.ts';
+import { setDegradation } from '../telemetry/degradations.ts';
+import { metrics } from '../telemetry/registry.ts';
+import { countWaiting, moveCursor, readCursor } from './event-cursor.ts';
+import { listEvents } from './event-read-model.ts';
+import { EVENTS_PUBLISHED } from './event-relay.ts';
+import { linkToNats, type NatsLink, type NatsSettings } from './nats-connection.ts';
 
 const ACKNOWLEDGE_MS = 5000;
 
@@ -51,4 +58,66 @@ export class NatsPublisher {
     this.#link = null;
     await link?.close();
   }
+}
+
+const CONSUMER = 'nats';
+const BATCH = 200;
+
+const connected = new Gauge({
+  name: 'hoodcloud_nats_connected',
+  help: 'Whether the last attempt to publish events reached NATS (1) or not (0).',
+  registers: [metrics],
+});
+const waiting = new Gauge({
+  name: 'hoodcloud_nats_events_waiting',
+  help: 'Events in the outbox that NATS has not stored yet.',
+  registers: [metrics],
+});
+
+/**
+ * Publishes events to NATS in order and at least once: each event is sent only after the previous one is stored, and a
+ * cursor records the progress. A NATS outage blocks nothing else, and the runner retries with backoff.
+ */
+export function natsPublication(db: Database, publisher: Pick<NatsPublisher, 'connect' | 'publish'>): Reconciler {
+  return {
+    name: 'nats-publication',
+    intervalMs: 2000,
+    wokenBy: EVENTS_PUBLISHED,
+    run: async () => {
+      try {
+        const did = await publishBatch(db, publisher);
+        connected.set(1);
+        setDegradation('NATS', null);
+        if (did < BATCH) waiting.set(0);
+        return did;
+      } catch (error) {
+        await report(db, error);
+        throw error;
+      }
+    },
+  };
+}
+
+async function publishBatch(db: Database, publisher: Pick<NatsPublisher, 'connect' | 'publish'>): Promise<number> {
+  await publisher.connect();
+  const after = await readCursor(db, CONSUMER);
+  const { items } = await listEvents(db, { after, limit: BATCH });
+  let stored = after;
+  try {
+    for (const event of items) {
+      await publisher.publish(event);
+      stored = event.seq;
+    }
+  } finally {
+    if (stored > after) await moveCursor(db, CONSUMER, stored);
+  }
+  return items.length;
+}
+
+async function report(db: Database, error: unknown): Promise<void> {
+  const left = await countWaiting(db, await readCursor(db, CONSUMER));
+  connected.set(0);
+  waiting.set(left);
+  const why = error instanceof Error ? error.message : String(error);
+  setDegradation('NATS', `${left} events are waiting in the outbox to be published (${why})`);
 }

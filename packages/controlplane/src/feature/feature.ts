@@ -16,14 +16,14 @@ export interface Reconciler {
   /** Maximum delay between runs. It is read after each run, so a loop can return the time until its next deadline. */
   readonly intervalMs: number;
   /** The NOTIFY channel that wakes the loop early, if any. */
-  readonly wokenBy: string | null;
+  readonly wokenBy?: string | null;
   /**
    * Minimum delay between runs, 0 by default. It batches notifications for loops whose cost does not depend on how many
    * arrived.
    */
   readonly restMs?: number;
-  /** `leader`: one instance at a time, by a lease that also fences its writes; `shared`: any number, by SKIP LOCKED. */
-  readonly runs: 'leader' | 'shared';
+  /** By default only the `leader` runs it, whose lease also fences its writes. `shared` loops use SKIP LOCKED. */
+  readonly runs?: 'leader' | 'shared';
   /** @returns the number of items processed; if it is above 0, the loop runs again immediately */
   readonly run: (now: Date) => Promise<number>;
   /** Called at shutdown, to abort a run that could take long, such as a download. */

@@ -1,7 +1,7 @@
 import type { Db } from '../db/database.ts';
 import type { PrepareChain } from '../enrollment/enroll-host.ts';
-import { publishEndpoint } from '../enrollment/enrollment-endpoint.ts';
 import { type GatewayIdentity, gatewayIdentity } from '../enrollment/gateway-identity.ts';
+import { publishEndpoint } from '../enrollment/join-command.ts';
 import { publishShippedAgents } from '../nodes/shipped-agents.ts';
 import { agentArchives } from './downloads/agent-archives.ts';
 import { missingDownloads } from './downloads/download-server.ts';

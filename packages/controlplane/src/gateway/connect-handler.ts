@@ -1,10 +1,9 @@
 import { status } from '@grpc/grpc-js';
-import type { ConnectRequest, Hello } from '@hoodcloud/contracts/wire/agent-v1';
-import { GoAway_Reason } from '@hoodcloud/contracts/wire/agent-v1';
-import { bearerSecret } from '../nodes/agent-secret.ts';
+import { type ConnectRequest, GoAway_Reason, type Hello } from '@hoodcloud/contracts/wire/agent-v1';
+import { bearerSecret } from '../nodes/agent-credentials.ts';
 import { ConnectSession } from './connect-session.ts';
 import type { GatewayParts } from './gateway-parts.ts';
-import { countRefusedStream } from './messages/gateway-metrics.ts';
+import { refusedStreams } from './messages/gateway-metrics.ts';
 import { checkHello } from './messages/message-checks.ts';
 import { type Departure, type GrpcStream, sendError, sendGoAway } from './sessions/agent-stream.ts';
 import type { AuthenticatedNode } from './sessions/authenticate-agent.ts';
@@ -26,7 +25,7 @@ const OVERLOADED: Departure = {
  */
 export async function serveConnect(parts: GatewayParts, admission: TokenBucket, call: GrpcStream): Promise<void> {
   if (!admission.take(performance.now())) {
-    countRefusedStream('OVERLOADED');
+    refusedStreams.inc({ status: 'OVERLOADED' });
     sendGoAway(call, OVERLOADED, parts.fleet.reconnectWindowMs());
     return;
   }
@@ -74,7 +73,7 @@ function helloOf({ message }: ConnectRequest): Hello {
 /** Rejections are sent to the agent. A broken stream is normal. Anything else is an internal error. */
 function reportFailure({ log }: GatewayParts, call: GrpcStream, error: unknown): void {
   if (error instanceof GatewayError) {
-    countRefusedStream(status[error.code] ?? 'UNKNOWN');
+    refusedStreams.inc({ status: status[error.code] ?? 'UNKNOWN' });
     log.warn({ code: error.code, peer: call.getPeer() }, error.details);
     sendError(call, error);
   } else if (call.cancelled || call.destroyed || isStreamEnd(error)) {

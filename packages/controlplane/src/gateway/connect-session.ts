@@ -6,10 +6,9 @@ import {
   type Hello,
   WelcomeSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
-import type { KnownChain } from '../health/chain-evaluators.ts';
-import { metricsWanted } from '../health/metrics-wanted.ts';
+import { type KnownChain, metricsWanted } from '../health/chain-evaluators.ts';
 import type { GatewayParts } from './gateway-parts.ts';
-import { connectedAgents, countResult } from './messages/gateway-metrics.ts';
+import { commandResults, connectedAgents } from './messages/gateway-metrics.ts';
 import { ChecksumWatch } from './messages/heartbeat-buffer.ts';
 import { checkCommandId, checkComponents, checkPreflightId, checkQueryId } from './messages/message-checks.ts';
 import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './sessions/agent-stream.ts';
@@ -134,14 +133,15 @@ export class ConnectSession {
     const chain = await evaluators.of(this.#node.chainProfileId);
     if (chain === this.#welcomedWith) return;
     this.#welcomedWith = chain;
-    this.#stream.welcome(
-      create(WelcomeSchema, {
+    this.#stream.send({
+      case: 'welcome',
+      value: create(WelcomeSchema, {
         sessionId: this.#stream.sessionId,
         heartbeatIntervalMs,
         reconnectWindowMs: fleet.reconnectWindowMs(),
         metricsWanted: components.map(({ binaryName }) => metricsWanted(chain, binaryName)),
       }),
-    );
+    });
   }
 
   /**
@@ -154,7 +154,7 @@ export class ConnectSession {
     if (progress.has(result.commandId)) await progress.flush();
     if (heartbeats.hasOf(this.#node.nodeId)) await heartbeats.flush();
     const fate = await answers.record(this.#node.nodeId, result);
-    countResult(fate);
+    commandResults.inc({ fate });
     const fields = { command_id: result.commandId, node_id: this.#node.nodeId, fate };
     if (fate === 'unknown') log.warn(fields, 'dropped the result of a command that is unknown for this node');
     else log.info(fields, 'command result received');

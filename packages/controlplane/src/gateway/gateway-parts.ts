@@ -1,16 +1,22 @@
-import type { GovernanceQuery, GovernanceReport, LogQuery, LogReport } from '@hoodcloud/contracts/wire/agent-v1';
+import type {
+  GovernanceQuery,
+  GovernanceReport,
+  LogQuery,
+  LogReport,
+  Preflight,
+  PreflightResult,
+} from '@hoodcloud/contracts/wire/agent-v1';
 import type { Database } from '../db/database.ts';
 import type { Logger } from '../feature/feature.ts';
 import type { ChainEvaluators } from '../health/chain-evaluators.ts';
 import type { FileService } from './downloads/file-service.ts';
-import type { CommandAnswers } from './messages/command-answers.ts';
 import type { CommandDelivery } from './messages/command-delivery.ts';
 import type { ProgressBuffer } from './messages/command-progress.ts';
 import type { ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
-import type { PreflightRelay } from './messages/preflight-relay.ts';
 import type { QueryRelay } from './messages/query-relay.ts';
+import type { CommandAnswers } from './messages/record-result.ts';
 import type { FleetSize } from './sessions/fleet-size.ts';
-import type { SessionBatches } from './sessions/session-batches.ts';
+import type { SessionBatches } from './sessions/open-sessions.ts';
 import type { StreamRegistry } from './sessions/stream-registry.ts';
 
 /** What the sessions of one gateway share. */
@@ -22,7 +28,7 @@ export interface GatewayParts {
   readonly sessions: SessionBatches;
   readonly streams: StreamRegistry;
   readonly delivery: CommandDelivery;
-  readonly preflights: PreflightRelay;
+  readonly preflights: QueryRelay<Preflight, PreflightResult>;
   readonly governance: QueryRelay<GovernanceQuery, GovernanceReport>;
   readonly logs: QueryRelay<LogQuery, LogReport>;
   readonly heartbeats: HeartbeatBuffer;

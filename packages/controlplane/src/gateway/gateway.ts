@@ -19,20 +19,20 @@ import { AdvertisedIdentity, type EnrollmentOptions } from './advertised-identit
 import { DownloadServer } from './downloads/download-server.ts';
 import { FileService } from './downloads/file-service.ts';
 import type { GatewayParts } from './gateway-parts.ts';
-import { GatewayServer } from './gateway-server.ts';
-import { commandAnswers } from './messages/command-answers.ts';
+import { startGatewayServer } from './gateway-server.ts';
 import { CommandDelivery } from './messages/command-delivery.ts';
 import { ProgressBuffer } from './messages/command-progress.ts';
 import { type ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
-import { PreflightRelay } from './messages/preflight-relay.ts';
+import { preflightRelay } from './messages/preflight-relay.ts';
 import { QueryRelay } from './messages/query-relay.ts';
+import { commandAnswers } from './messages/record-result.ts';
 import { sendSyncVerdicts } from './messages/sync-verdicts.ts';
 import type { GatewayTls } from './server-certificates.ts';
 import { enrollmentQueue, nodeReports } from './sessions/agent-enrollment.ts';
 import { CREDENTIAL_REVOKED, type Departure, QUARANTINED, SHUTTING_DOWN, SUPERSEDED } from './sessions/agent-stream.ts';
 import { FleetSize } from './sessions/fleet-size.ts';
 import { PRESENCE_INTERVAL_MS, presenceRenewal } from './sessions/gateway-presence.ts';
-import { sessionBatches } from './sessions/session-batches.ts';
+import { sessionBatches } from './sessions/open-sessions.ts';
 import { StreamRegistry } from './sessions/stream-registry.ts';
 
 export interface GatewayOptions {
@@ -94,7 +94,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const authority = () => identity?.authority ?? null;
   const downloads =
     enrollment && tls ? new DownloadServer({ db, log, folder: enrollment.agentDir, authority }, tls) : null;
-  const server = await GatewayServer.listen(parts, options.listen, tls, options.connectsPerSecond ?? 250, {
+  const server = await startGatewayServer(parts, options.listen, tls, options.connectsPerSecond ?? 250, {
     enroll: enrollment ? enrollmentQueue(db, enrollment.prepareChain) : null,
     reportNode: enrollment ? nodeReports(db, enrollment.prepareChain) : null,
     downloads,
@@ -182,7 +182,7 @@ function assemble(options: GatewayOptions): GatewayParts {
       agentDir: options.enrollment?.agentDir,
     }),
     delivery,
-    preflights: new PreflightRelay({ db, log, streams, openPayload }),
+    preflights: preflightRelay({ db, log, streams, openPayload }),
     ...queryRelays({ db, log, streams }),
     heartbeats: new HeartbeatBuffer({
       db,
@@ -238,14 +238,14 @@ function queryRelays(shared: Pick<GatewayParts, 'db' | 'log' | 'streams'>): Pick
       ...shared,
       subject: 'governance',
       take: takeGovernanceQueries,
-      send: (stream, query) => stream.governanceQuery(query),
+      send: (stream, query) => stream.send({ case: 'governanceQuery', value: query }),
       store: storeGovernanceReport,
     }),
     logs: new QueryRelay({
       ...shared,
       subject: 'log',
       take: takeLogQueries,
-      send: (stream, query) => stream.logQuery(query),
+      send: (stream, query) => stream.send({ case: 'logQuery', value: query }),
       store: storeLogReport,
     }),
   };

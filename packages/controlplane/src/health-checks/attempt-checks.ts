@@ -1,10 +1,10 @@
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { type InsertObject, type Selectable, sql } from 'kysely';
+import type { AwaitedRow } from '../commands/attempt-commands.ts';
 import { attemptIdOf } from '../commands/attempt-id.ts';
-import type { AwaitedRow } from '../commands/awaited-row.ts';
-import type { Db } from '../db/database.ts';
+import { type Database, type Db, json } from '../db/database.ts';
 import type { HealthValidationsTable, Tables } from '../db/generated/tables.ts';
-import { json } from '../db/json.ts';
+import { DUE_AT, MOST_PER_RUN, NOW, type OpenActivity } from '../temporal/heartbeat-timeout.ts';
 import type { AttemptRef } from '../workflows/activity-types.ts';
 
 export type ValidationRow = Selectable<HealthValidationsTable>;
@@ -66,4 +66,23 @@ export async function insertValidations(
   checks: readonly InsertObject<Tables, 'health_validations'>[],
 ): Promise<ValidationRow[]> {
   return checks.length === 0 ? [] : tx.insertInto('health_validations').values(checks).returningAll().execute();
+}
+
+export async function dueValidations(db: Database): Promise<OpenActivity[]> {
+  const due = db
+    .selectFrom('health_validations')
+    .select('id')
+    .where('status', '=', 'open')
+    .where(DUE_AT, '<=', NOW)
+    .orderBy(DUE_AT)
+    .limit(MOST_PER_RUN)
+    .forNoKeyUpdate()
+    .skipLocked();
+  const rows = await db
+    .updateTable('health_validations')
+    .set({ heartbeat_forwarded_at: NOW })
+    .where('id', '=', sql<string>`any(array${due})`)
+    .returning(['id', 'workflow_id'])
+    .execute();
+  return rows.map(({ id, workflow_id }) => ({ workflowId: workflow_id, activityId: id, details: null }));
 }

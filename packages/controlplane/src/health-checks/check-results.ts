@@ -1,7 +1,6 @@
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { type Db, json } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
 
 /** Records what each check is waiting for, to show to operators. Unchanged rows are not written. */

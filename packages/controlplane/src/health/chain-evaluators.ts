@@ -1,6 +1,9 @@
+import { create } from '@bufbuild/protobuf';
+import { type MetricsWanted, MetricsWantedSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Logger } from '../feature/feature.ts';
+import { probeTimeoutMs, wireProbe, wireReference } from '../manifests/wire-probes.ts';
 import { type ChainEvaluator, compileChainEvaluator } from './chain-evaluator.ts';
-import type { ChainHealth, ChainHealthSource } from './chain-health.ts';
+import { type ChainHealth, type ChainHealthSource, rulesOf } from './chain-health.ts';
 
 /** How long a profile is cached; a changed expression takes effect within this time. */
 const FRESH_MS = 10_000;
@@ -51,4 +54,18 @@ export class ChainEvaluators {
       return before ? { ...before, readAt } : { known: null, text: '', readAt };
     }
   }
+}
+
+/** What a component's heartbeats must carry; nothing while its chain has no valid profile. */
+export function metricsWanted(chain: KnownChain | null, binaryName: string): MetricsWanted {
+  if (chain === null) return create(MetricsWantedSchema, { binaryName });
+  const { probes = [], reference } = rulesOf(chain.health, binaryName);
+  return create(MetricsWantedSchema, {
+    binaryName,
+    metricNames: [...chain.evaluate.metricNames],
+    heightMetric: chain.health.height_metric ?? '',
+    probeTimeoutMs: probeTimeoutMs(chain.health),
+    probes: probes.map(wireProbe),
+    ...(reference && { reference: wireReference(reference) }),
+  });
 }

@@ -36,8 +36,6 @@ export function componentIncidents({ db }: Services): Reconciler {
   return {
     name: 'component-incidents',
     intervalMs: 5_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (now) => {
       const findings = (await loadSuspects(db)).flatMap((suspect): Finding[] => [
         ...duplicateIncident(suspect).map((incident) => ({ incident })),
@@ -84,7 +82,6 @@ function crashFinding({ nodeId, node, binary, restartTimes, crashed, inMaintenan
     category: 'crash_loop',
     severity: 'warning',
     nodeId,
-    rolloutId: null,
     dedupeKey: `crash_loop:${nodeId}:${binary}`,
     summary: `${binary} on ${node} ${what}. Read its log.`,
     reason: reason(isLooping ? 'crash_looping' : 'component_not_running', { node }),
@@ -101,7 +98,6 @@ function duplicateIncident({ nodeId, node, binary, otherInstances }: Suspect): N
       category: 'duplicate_instance',
       severity: 'critical',
       nodeId,
-      rolloutId: null,
       dedupeKey: `duplicate_instance:${nodeId}:${binary}`,
       summary: `${node} (${binary}): ${messageOf(why)} Stop one of them now: a validator that runs twice can double sign.`,
       reason: why,
@@ -120,7 +116,6 @@ function driftIncident(suspect: Suspect): NewIncident[] {
       category: 'version_drift',
       severity: 'warning',
       nodeId,
-      rolloutId: null,
       dedupeKey: `version_drift:${nodeId}:${binary}:${kind}:${kind === 'file_differs' ? installed : (running ?? installed)}`,
       summary: `${messageOf(why)} If that was a local rollback, \`hoodcloud-agent history\` on the host shows it. Roll the version out again or resolve this incident to accept it.`,
       reason: why,

@@ -1,5 +1,4 @@
 import type { Feature, Services } from '../feature/feature.ts';
-import { catchUpWatch } from './catch-up.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealthSource } from './chain-health.ts';
 import { componentIncidents } from './component-incidents.ts';
@@ -7,7 +6,7 @@ import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 import { heightDisagreements } from './height-disagreements.ts';
 import { missedTurns } from './missed-turns.ts';
-import { upgradeWatch } from './upgrade-watch.ts';
+import { catchUpWatch, upgradeWatch } from './upgrade-watch.ts';
 import { duplicateKeys, validatorIncidents } from './validator-incidents.ts';
 
 /** Derives node states and health check results from heartbeats. */

@@ -11,8 +11,8 @@ import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
 import { endValidation, escalateStall, markStalled } from './end-validation.ts';
 import { maxBlockIntervalMs, READINGS_CHANNEL } from './heartbeat-ingest.ts';
+import { loadPeerHeights } from './load-witnesses.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
-import { loadPeerHeights } from './peer-heights.ts';
 import { recordBaselines } from './record-baselines.ts';
 import { inputOf } from './validation-input.ts';
 
@@ -38,7 +38,6 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
     get restMs() {
       return Math.max(REST_MS, REST_TO_WORK * workedMs);
     },
-    runs: 'leader',
     run: async (now) => {
       const began = performance.now();
       const waiting: { id: string; reasons: readonly Reason[] }[] = [];

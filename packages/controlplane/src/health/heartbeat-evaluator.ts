@@ -32,8 +32,6 @@ export function heartbeatEvaluator({ db, log }: Services, evaluators: ChainEvalu
   return {
     name: 'heartbeat-evaluator',
     intervalMs: 2_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (now) => {
       let changed = 0;
       const nodes = await changedNodes.next(now);

@@ -14,8 +14,6 @@ export function heightDisagreements({ db }: Pick<Services, 'db'>): Reconciler {
   return {
     name: 'height-disagreements',
     intervalMs: 10_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (at) => {
       const now = at.getTime();
       const { rows } = await sql<{ nodeId: string; node: string; height: number; chain: number; ms: number | null }>`

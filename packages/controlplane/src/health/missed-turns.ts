@@ -25,8 +25,6 @@ export function missedTurns({ db }: Pick<Services, 'db'>): Reconciler {
   return {
     name: 'missed-turns',
     intervalMs: 3_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (now) => {
       const counts = (await uncounted(db, now)).map((row) => ({ id: row.id, missed: missedOf(row) }));
       await writeMissed(db, counts);

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { compileHealthExpression } from '../manifests/health-expression.ts';
-import { parseProfile } from '../manifests/parse-profile.ts';
+import { parseProfile } from '../manifests/parse-file.ts';
 import { healthProbesOf } from '../manifests/wire-probes.ts';
 import { compileChainEvaluator, type EvaluatedComponent } from './chain-evaluator.ts';
-import { metricsWanted } from './metrics-wanted.ts';
+import { metricsWanted } from './chain-evaluators.ts';
 
 const PROFILE = `chain_profile_id: eth
 node_types: [full]

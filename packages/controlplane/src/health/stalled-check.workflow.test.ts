@@ -5,10 +5,10 @@ import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { ReconcilerRunner } from '../app/reconciler-runner.ts';
 import { chainHealth } from '../testing/health/health-fixture.ts';
-import { catchUpWatch } from './catch-up.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { healthValidation } from './health-validation.ts';
 import { storeHeartbeats } from './heartbeat-ingest.ts';
+import { catchUpWatch } from './upgrade-watch.ts';
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 /** Chains whose checks are meant to stall. The others keep the default timeout, which a busy machine does not reach. */

@@ -4,6 +4,7 @@ import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
+import { endCatchUps } from '../health-checks/check-results.ts';
 import { endWatches, HAS_LATER_ATTEMPT, noteWatch } from '../health-checks/watches.ts';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
@@ -37,8 +38,6 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
   return {
     name: 'upgrade-watch',
     intervalMs: 1_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (at) => {
       const now = at.getTime();
       const sweeps = now - sweptAt >= SWEEP_MS;
@@ -151,4 +150,20 @@ async function sweep(tx: Db, now: Date): Promise<void> {
                       and v.created_at > i.created_at)`.execute(tx);
   for (const { id } of rows)
     await resolveIncident(tx, { id, actor: ACTOR, reason: 'The node has passed a health check on another release.' });
+}
+
+/** Lets the next batch start once a node that passed while it was still syncing reports that it is synced. */
+export function catchUpWatch({ db }: Services): Reconciler {
+  return {
+    name: 'catch-up',
+    intervalMs: 2_000,
+    run: () =>
+      db.transaction().execute(async (tx) => {
+        const rows = await endCatchUps(tx);
+        for (const id of new Set(rows.filter(({ active }) => active).map(({ rollout_id }) => rollout_id))) {
+          await wakeRollout(tx, id);
+        }
+        return rows.length;
+      }),
+  };
 }

@@ -33,8 +33,6 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
   return {
     name: 'validator-incidents',
     intervalMs: 5_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (now) => {
       const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
       const findings: Finding[] = [];
@@ -102,8 +100,6 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
   return {
     name: 'duplicate-keys',
     intervalMs: 10_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (now) => {
       // Sentries that were copied from one image share a key that is no validator's.
       const { rows } = await sql<{ ids: string[]; names: string[]; key: string; keys: number }>`
@@ -142,7 +138,6 @@ function incidentOf(
     category,
     severity: 'critical',
     nodeId,
-    rolloutId: null,
     dedupeKey: `${category}:${key}`,
     summary,
     reason: why,

@@ -1,5 +1,5 @@
-import type { Page } from '@hoodcloud/contracts/common/fields';
-import { type RawBuilder, sql } from 'kysely';
+import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
+import { type SelectQueryBuilder, sql } from 'kysely';
 import { ProblemError } from './problem-error.ts';
 
 /** Where a page ended: values of the columns that the list is ordered by. */
@@ -63,11 +63,27 @@ export function toPage<Row, Item>(
 }
 
 /**
- * The SQL condition for rows after a cursor, in a list ordered by `created_at` descending and then by `id`.
+ * Reads one page of a query, newest first.
+ * @param table the name or alias of the table whose `created_at` and `id` give the order
+ * @param ties the order by `id` of rows that were created together
  * @throws like `decodeCursor`
  */
-export function isAfterCursor(cursor: string): RawBuilder<boolean> {
-  const [createdAt, id] = decodeCursor(cursor, ['time', 'uuid']);
-  return sql<boolean>`(created_at < ${createdAt}::timestamptz
-    or (created_at = ${createdAt}::timestamptz and id > ${id}::uuid))`;
+export async function newestFirst<Schema, From extends keyof Schema, Row extends { id: string }, Item>(
+  select: SelectQueryBuilder<Schema, From, Row>,
+  table: From & string,
+  { cursor, limit }: PageQuery,
+  toItem: (row: Row) => Item,
+  ties: 'asc' | 'desc' = 'desc',
+): Promise<Page<Item>> {
+  const [at, id] = [sql.ref(`${table}.created_at`), sql.ref(`${table}.id`)];
+  // As text, because a Date would lose the microseconds.
+  let page = select.select(sql`${at}::text`.as('cursor_at'));
+  if (cursor) {
+    const [lastAt, lastId] = decodeCursor(cursor, ['time', 'uuid']);
+    const follows = ties === 'asc' ? sql`${id} > ${lastId}` : sql`${id} < ${lastId}`;
+    page = page.where(sql<boolean>`${at} <= ${lastAt} and (${at} < ${lastAt} or ${follows})`);
+  }
+  page = page.orderBy(at, 'desc').orderBy(id, ties);
+  const rows = (await page.limit(limit + 1).execute()) as (Row & { cursor_at: string })[];
+  return toPage(rows, limit, toItem, (row) => [row.cursor_at, row.id]);
 }

@@ -28,3 +28,9 @@ export class ProblemError extends Error {
 export function notFound(what: string, id: string): ProblemError {
   return new ProblemError(404, `${what}_not_found`, `There is no ${what.replaceAll('_', ' ')} ${id}.`);
 }
+
+/** @throws ProblemError 404 if the lookup found nothing */
+export function orNotFound<Found>(found: Found | null | undefined, what: string, id: string): Found {
+  if (found === null || found === undefined) throw notFound(what, id);
+  return found;
+}

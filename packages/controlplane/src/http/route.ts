@@ -33,6 +33,7 @@ type AnswerOf<Schema> = Schema extends z.ZodType ? z.output<Schema> : unknown;
 interface Operation<Params, Query, Body, Responses> extends FastifySchema {
   readonly scope: Scope;
   readonly operationId: string;
+  readonly summary: string;
   readonly params?: Params;
   readonly querystring?: Query;
   readonly body?: Body;
@@ -46,6 +47,15 @@ interface Operation<Params, Query, Body, Responses> extends FastifySchema {
   >;
 }
 
+/** An operation is tagged with the first segment of its path, unless this table or the operation says otherwise. */
+const TAGS: Readonly<Record<string, string>> = {
+  'rollout-plans': 'rollouts',
+  'upcoming-upgrades': 'upcoming',
+  'api-keys': 'access',
+  'scope-grants': 'access',
+  'enrollment-tokens': 'nodes',
+};
+
 /** Adds an operation, whose handler gets the types of its zod schemas. */
 export function route<Params, Query, Body, Responses>(
   api: FastifyInstance,
@@ -53,11 +63,12 @@ export function route<Params, Query, Body, Responses>(
   url: string,
   { scope, options, handler, ...schema }: Operation<Params, Query, Body, Responses>,
 ): void {
+  const [, resource = ''] = url.split('/');
   api.route({
     ...options,
     method,
     url,
-    schema,
+    schema: { tags: [TAGS[resource] ?? resource], ...schema },
     config: { ...options?.config, scope },
     handler: handler as RouteOptions['handler'],
   });

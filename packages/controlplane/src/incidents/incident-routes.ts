@@ -12,12 +12,11 @@ import type { Database } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
 import { etagOf, requireMatch } from '../http/etag.ts';
 import { conditionalMutationSchema, mutation } from '../http/mutation.ts';
-import { notFound, ProblemError } from '../http/problem-error.ts';
+import { ProblemError } from '../http/problem-error.ts';
 import { route } from '../http/route.ts';
-import { findIncident, type IncidentReads, listIncidents } from './incident-read-model.ts';
+import { type IncidentReads, incidentById, listIncidents } from './incident-read-model.ts';
 import { acknowledgeIncident, resolveIncident } from './incident-service.ts';
 
-const tags = ['incidents'];
 const one = { params: idParamsSchema, response: { 200: incidentSchema } };
 
 const CONTROL_DOCS = {
@@ -39,48 +38,43 @@ const CONTROL_DOCS = {
  * `GET /incidents`, `GET /incidents/{id}`, `POST /incidents/{id}/acknowledge|resolve`.
  * @param runbooks where the runbooks are: a URL or a path
  */
-export function incidentRoutes(db: Database, runbooks = DEFAULT_RUNBOOKS): (api: FastifyInstance) => void {
-  return (api) => {
-    route(api, 'GET', '/incidents', {
-      scope: 'read',
-      operationId: 'listIncidents',
-      summary: 'List incidents',
-      description: 'Returns one page of the incidents that match the filters, newest first.',
-      tags,
-      querystring: incidentListQuerySchema,
-      response: { 200: incidentPageSchema },
-      handler: ({ query }) => listIncidents({ db, runbooks }, query),
-    });
-    route(api, 'GET', '/incidents/:id', {
-      scope: 'read',
-      operationId: 'getIncident',
-      summary: 'Get an incident',
-      description:
-        'Returns the incident with a link to its runbook. Send the ETag of the response as If-Match to ' +
-        'acknowledge or resolve it only if it has not changed.',
-      tags,
+export function incidentRoutes(api: FastifyInstance, db: Database, runbooks = DEFAULT_RUNBOOKS): void {
+  route(api, 'GET', '/incidents', {
+    scope: 'read',
+    operationId: 'listIncidents',
+    summary: 'List incidents',
+    description: 'Returns one page of the incidents that match the filters, newest first.',
+    querystring: incidentListQuerySchema,
+    response: { 200: incidentPageSchema },
+    handler: ({ query }) => listIncidents({ db, runbooks }, query),
+  });
+  route(api, 'GET', '/incidents/:id', {
+    scope: 'read',
+    operationId: 'getIncident',
+    summary: 'Get an incident',
+    description:
+      'Returns the incident with a link to its runbook. Send the ETag of the response as If-Match to ' +
+      'acknowledge or resolve it only if it has not changed.',
+    ...one,
+    handler: async ({ params }, reply) => {
+      const incident = await incidentById({ db, runbooks }, params.id);
+      reply.header('etag', incidentEtag(incident));
+      return incident;
+    },
+  });
+  for (const kind of ['acknowledge', 'resolve'] as const) {
+    route(api, 'POST', `/incidents/:id/${kind}`, {
+      scope: 'operate',
+      operationId: `${kind}Incident`,
+      ...CONTROL_DOCS[kind],
+      ...conditionalMutationSchema,
+      body: controlRequestSchema,
       ...one,
-      handler: async ({ params }, reply) => {
-        const incident = await incidentById({ db, runbooks }, params.id);
-        reply.header('etag', incidentEtag(incident));
-        return incident;
-      },
+      handler: mutation(db, 200, (tx, request) =>
+        order({ db: tx, runbooks }, request, kind, { id: request.params.id, reason: request.body.reason }),
+      ),
     });
-    for (const kind of ['acknowledge', 'resolve'] as const) {
-      route(api, 'POST', `/incidents/:id/${kind}`, {
-        scope: 'operate',
-        operationId: `${kind}Incident`,
-        ...CONTROL_DOCS[kind],
-        tags,
-        ...conditionalMutationSchema,
-        body: controlRequestSchema,
-        ...one,
-        handler: mutation(db, 200, (tx, request) =>
-          order({ db: tx, runbooks }, request, kind, { id: request.params.id, reason: request.body.reason }),
-        ),
-      });
-    }
-  };
+  }
 }
 
 async function order(
@@ -103,10 +97,4 @@ async function order(
 
 function incidentEtag({ id, status, acknowledged_at, resolved_at }: IncidentView): string {
   return etagOf([id, status, acknowledged_at, resolved_at]);
-}
-
-async function incidentById(reads: IncidentReads, id: string): Promise<IncidentView> {
-  const incident = await findIncident(reads, id);
-  if (!incident) throw notFound('incident', id);
-  return incident;
 }

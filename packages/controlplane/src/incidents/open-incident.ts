@@ -1,14 +1,13 @@
 import type { INCIDENT_CATEGORIES } from '@hoodcloud/contracts/http/incidents';
 import type { Reason, ReasonSeverity } from '@hoodcloud/domain/reasons/reasons';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { type Db, json } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 
 export interface NewIncident {
   readonly category: (typeof INCIDENT_CATEGORIES)[number];
   readonly severity: ReasonSeverity;
-  readonly nodeId: string | null;
-  readonly rolloutId: string | null;
+  readonly nodeId?: string | null;
+  readonly rolloutId?: string | null;
   /** For an incident without a node or rollout, so that channels that filter by chain receive it. */
   readonly chain?: string;
   /** Allows one open incident per cause. Either the attempt ID, or `<category>:<node>` if there is no attempt. */
@@ -32,8 +31,8 @@ export async function openIncident(db: Db, incident: NewIncident): Promise<strin
     .values({
       category: incident.category,
       severity: incident.severity,
-      node_id: incident.nodeId,
-      rollout_id: incident.rolloutId,
+      node_id: incident.nodeId ?? null,
+      rollout_id: incident.rolloutId ?? null,
       chain_profile_id: incident.chain ?? null,
       dedupe_key: incident.dedupeKey,
       summary: incident.summary,
@@ -48,8 +47,8 @@ export async function openIncident(db: Db, incident: NewIncident): Promise<strin
     kind: 'incident_opened',
     subjectType: 'incident',
     subjectId: opened.id,
-    rolloutId: incident.rolloutId,
-    nodeId: incident.nodeId,
+    rolloutId: incident.rolloutId ?? null,
+    nodeId: incident.nodeId ?? null,
     reason: incident.reason,
     severity: incident.severity,
     actor: incident.actor,

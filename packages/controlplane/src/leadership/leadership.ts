@@ -115,6 +115,6 @@ export class Leadership {
   }
 
   async #pause(ms: number): Promise<void> {
-    await sleep(ms, undefined, { signal: this.#stopping.signal }).catch(() => undefined);
+    await sleep(ms, undefined, { signal: this.#stopping.signal }).catch(() => undefined); // an abort only ends the wait
   }
 }

@@ -101,7 +101,7 @@ export class LeaseStore {
   }
 
   close(): void {
-    this.#connection.end().catch(() => undefined);
+    this.#connection.end().catch(() => undefined); // it is destroyed anyway
     this.#connection.destroy();
   }
 

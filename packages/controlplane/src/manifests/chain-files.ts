@@ -14,8 +14,7 @@ import { assertSafeName, ConfigFileNotFoundError } from './config-dir.ts';
 import { type ConfigDirProvider, type ConfigFiles, configFilesOf, fixedFiles, withStored } from './config-files.ts';
 import { FileReader } from './file-reader.ts';
 import type { ManifestReader } from './manifest-reader.ts';
-import { profileOf, runtimeOf, textOf } from './parse-file.ts';
-import type { LoadedProfile } from './parse-profile.ts';
+import { type LoadedProfile, profileOf, runtimeOf, textOf } from './parse-file.ts';
 import { chainFile } from './source/source-reader.ts';
 import { healthProbesOf } from './wire-probes.ts';
 

@@ -1,12 +1,23 @@
 import { isUtf8 } from 'node:buffer';
+import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import { chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
 import { type UpgradeManifest, upgradeManifestSchema } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
+import { extendedProfileSchema } from '@hoodcloud/contracts/presets/extended-profile';
 import { chainPathOf } from '@hoodcloud/domain/chain-config/chain-paths';
 import type { ChainFile, LoadFacts } from '@hoodcloud/domain/chain-config/next-snapshot';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { assertSafeName } from './config-dir.ts';
-import { parseProfile } from './parse-profile.ts';
+import { compileHealthExpression, type HealthExpression } from './health-expression.ts';
+import { profileProblems } from './profile-problems.ts';
+
+/** A chain's profile with its expressions ready to be evaluated. */
+export interface LoadedProfile {
+  readonly profile: ChainProfile;
+  readonly healthy: HealthExpression;
+  readonly synced: HealthExpression;
+  readonly ready: HealthExpression | null;
+}
 
 /** Keeps a file's value or error for as long as the file is in use. The result throws FileFormatError. */
 function parsedOnce<Value>(parse: (file: ChainFile, chain: string) => Value): (file: ChainFile) => Value {
@@ -80,4 +91,23 @@ export function parseManifest(
     }
   });
   return parseYamlFile(file, content, schema);
+}
+
+/** Parses a profile and compiles its expressions. @throws FileFormatError naming line and column of what is wrong */
+export function parseProfile(file: string, content: string | Uint8Array, chainProfileId: string): LoadedProfile {
+  const schema = extendedProfileSchema.superRefine((profile, context) => {
+    if (profile.chain_profile_id !== chainProfileId) {
+      const message = `is "${profile.chain_profile_id}" but the directory is named ${chainProfileId}`;
+      context.addIssue({ code: 'custom', path: ['chain_profile_id'], message });
+    }
+    for (const { path, message } of profileProblems(profile)) context.addIssue({ code: 'custom', path, message });
+  });
+  const profile = parseYamlFile(file, content, schema);
+  const { healthy_expression, synced_expression, ready_expression } = profile.health;
+  return {
+    profile,
+    healthy: compileHealthExpression(healthy_expression),
+    synced: compileHealthExpression(synced_expression),
+    ready: ready_expression === undefined ? null : compileHealthExpression(ready_expression),
+  };
 }

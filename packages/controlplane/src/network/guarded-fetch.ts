@@ -1,7 +1,6 @@
-import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
-import { PrivateAddressError, startGuardedRequest } from './guarded-request.ts';
+import { guardedRequest, PrivateAddressError } from './guarded-request.ts';
 
 /** As many as an agent follows. */
 const MAX_REDIRECTS = 5;
@@ -44,15 +43,11 @@ async function get(
 ): Promise<IncomingMessage> {
   if (url.protocol !== 'https:' && !isAllowed) throw new Error(`${url.origin} is not https; ${REMEDY}`);
   try {
-    const request = await startGuardedRequest(
+    return await guardedRequest(
       url,
       { method: method === 'HEAD' ? method : 'GET', headers: Object.fromEntries(headers), signal: signal ?? undefined },
       isAllowed,
     );
-    // An error after the response has begun also ends its body, where the reader sees it.
-    request.on('error', () => undefined).end();
-    const [answer] = await once(request, 'response');
-    return answer;
   } catch (cause) {
     if (!(cause instanceof PrivateAddressError)) throw cause;
     throw new Error(`${url.origin} is not requested: ${cause.message}; ${REMEDY}`, { cause });

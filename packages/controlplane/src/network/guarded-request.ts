@@ -1,5 +1,5 @@
 import { lookup as resolveName } from 'node:dns';
-import type { ClientRequest } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
 import { startRequest } from '@hoodcloud/contracts/network/proxied-request';
@@ -45,21 +45,25 @@ export function isPrivateAddress(address: string): boolean {
 }
 
 /**
- * Starts a request that cannot reach a private network. To prevent DNS rebinding, the name is resolved once and the
+ * Sends a request that cannot reach a private network. To prevent DNS rebinding, the name is resolved once and the
  * request goes to the address that was checked. A proxy resolves the name again, so behind one that protection is the
  * proxy's.
- * @throws PrivateAddressError, which may also arrive as the request's `error`
+ * @throws PrivateAddressError
  */
-export async function startGuardedRequest(
+export async function guardedRequest(
   url: URL,
   options: RequestOptions,
   allowPrivate: boolean,
-): Promise<ClientRequest> {
+  body?: string,
+): Promise<IncomingMessage> {
   const host = hostOf(url);
   if (!allowPrivate && isIP(host) !== 0 && isPrivateAddress(host)) throw new PrivateAddressError();
   const proxy = proxyFor(url);
   if (proxy !== null && !allowPrivate) await refusePrivateName(host);
-  return startRequest(url, { ...options, agent: false, ...(!allowPrivate && { lookup: guardedLookup }) }, proxy);
+  const direct = { agent: false, ...(!allowPrivate && { lookup: guardedLookup }) };
+  const request = await startRequest(url, { ...options, ...direct }, proxy);
+  // An error after the response has begun also ends its body, where the reader sees it.
+  return new Promise((resolve, reject) => request.on('error', reject).on('response', resolve).end(body));
 }
 
 /** A name that does not resolve here is left to the proxy: such networks often have no public DNS. */

@@ -1,8 +1,7 @@
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { parseManifest } from '../manifests/parse-file.ts';
-import { parseProfile } from '../manifests/parse-profile.ts';
+import { parseManifest, parseProfile } from '../manifests/parse-file.ts';
 import { nameByOperator, nameRunningComponent, type VersionSources } from './naming.ts';
 
 const OLD = checksumOf('a');

@@ -2,7 +2,7 @@ import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifes
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
 import { contentsOf, type TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
 import type { Db } from '../db/database.ts';
-import { appendEvent } from '../events/append-event.ts';
+import { appendEvent, nodeSubject } from '../events/append-event.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
 import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
 import type { ManifestReader } from '../manifests/manifest-reader.ts';
@@ -292,9 +292,7 @@ async function appendNamed(
 ): Promise<void> {
   await appendEvent(db, {
     kind: 'node_version_named',
-    subjectType: 'node',
-    subjectId: nodeId,
-    nodeId,
+    ...nodeSubject(nodeId),
     actor,
     data: { binary_name: binaryName, version, source, ...(reason !== undefined && { reason }) },
   });

@@ -2,8 +2,8 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { json } from '../db/json.ts';
-import { parseProfile } from '../manifests/parse-profile.ts';
+import { json } from '../db/database.ts';
+import { parseProfile } from '../manifests/parse-file.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 
 const DUTIES = `${TEST_PROFILE}duties:

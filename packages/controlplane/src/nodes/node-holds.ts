@@ -4,16 +4,9 @@ import { DomainError } from '@hoodcloud/domain/state/errors';
 import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { NodeHoldsTable } from '../db/generated/tables.ts';
-import { appendEvent } from '../events/append-event.ts';
-import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import { appendEvent, nodeSubject } from '../events/append-event.ts';
+import { timestamp, timestampOrNull } from '../http/views.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
-
-/** A pin names an unknown component, does not say which of several it means, or has no known version. */
-export class UnknownPinError extends DomainError {
-  constructor(code: string, message: string) {
-    super(code, message);
-  }
-}
 
 /** Holds a node until the hold expires. A new hold replaces the previous one. */
 export async function holdNode(
@@ -33,13 +26,13 @@ export async function holdNode(
     expires_at: expiresAt,
   });
   const data = { expires_at: timestamp(expiresAt), reason };
-  await appendEvent(tx, { kind: 'node_held', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_held', ...nodeSubject(nodeId), actor, data });
   await wakeRolloutsOf(tx, nodeId);
 }
 
 /**
  * Pins a component to a version, by default the running one.
- * @throws UnknownPinError
+ * @throws DomainError
  */
 export async function pinNode(tx: Db, nodeId: string, request: PinNodeRequest, actor: string): Promise<void> {
   const { binary, version } = await pinned(tx, nodeId, request);
@@ -47,7 +40,7 @@ export async function pinNode(tx: Db, nodeId: string, request: PinNodeRequest, a
   const expiresAt = seconds === undefined ? null : inSeconds(seconds);
   await put(tx, { node_id: nodeId, kind: 'pin', binary_name: binary, version, actor, reason, expires_at: expiresAt });
   const data = { binary_name: binary, version, expires_at: timestampOrNull(expiresAt), reason };
-  await appendEvent(tx, { kind: 'node_pinned', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_pinned', ...nodeSubject(nodeId), actor, data });
 }
 
 /** Removes every hold and pin of a node. Succeeds even if there are none. */
@@ -55,7 +48,7 @@ export async function releaseNode(tx: Db, nodeId: string, reason: string | undef
   const ended = await tx.deleteFrom('node_holds').where('node_id', '=', nodeId).returning('kind').execute();
   if (ended.length === 0) return;
   const data = { released: ended.map(({ kind }) => kind), reason: reason ?? null };
-  await appendEvent(tx, { kind: 'node_released', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_released', ...nodeSubject(nodeId), actor, data });
   await wakeRolloutsOf(tx, nodeId);
 }
 
@@ -76,16 +69,16 @@ async function pinned(
   const names = components.map((one) => one.binary_name).join(', ') || 'none yet';
   const [only, another] = components;
   if (binary_name === undefined && another !== undefined) {
-    throw new UnknownPinError('binary_needed', `Name the component with binary_name: the node has ${names}.`);
+    throw new DomainError('binary_needed', `Name the component with binary_name: the node has ${names}.`);
   }
   const component = binary_name === undefined ? only : components.find((one) => one.binary_name === binary_name);
   if (component === undefined) {
-    throw new UnknownPinError('unknown_binary', `The node has no such component; it has ${names}.`);
+    throw new DomainError('unknown_binary', `The node has no such component; it has ${names}.`);
   }
   const kept = version ?? component.binary_version;
   if (kept !== null) return { binary: component.binary_name, version: kept };
   const message = `The running version of ${component.binary_name} is unknown. Pass version, or record the version first.`;
-  throw new UnknownPinError('version_unknown', message);
+  throw new DomainError('version_unknown', message);
 }
 
 async function put(tx: Db, row: Omit<Selectable<NodeHoldsTable>, 'created_at'>): Promise<void> {

@@ -2,9 +2,9 @@ import type { NodeMetrics } from '@hoodcloud/contracts/http/node-monitoring';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { timestamp } from '../http/timestamps.ts';
-import { PEERS_OF_PART } from './heartbeat-peers.ts';
+import { timestamp } from '../http/views.ts';
 import { OFFLINE_AFTER_MS } from './liveness.ts';
+import { PEERS_OF_PART } from './node-readings.ts';
 
 const MOST_INTERVALS = 120;
 /** Longer than the longest heartbeat interval, so that a gap means that a node did not report. */

@@ -2,7 +2,7 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { FleetSummary, NodeUpgradeView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { json } from '../db/json.ts';
+import { json } from '../db/database.ts';
 import { ApiFixture } from '../testing/http/api-fixture.ts';
 
 let api: ApiFixture;

@@ -1,6 +1,6 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
-import type { NodeListQuery, NodeView } from '@hoodcloud/contracts/http/nodes';
+import { type NodeListQuery, type NodeView, nodeSchema } from '@hoodcloud/contracts/http/nodes';
 import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { driftOf } from '@hoodcloud/domain/health/version-drift';
 import { displayState } from '@hoodcloud/domain/node/node-health';
@@ -8,11 +8,12 @@ import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { agentRelease, isAgentOutdated } from '@hoodcloud/domain/release/agent-binary';
 import { APPLICATION_HEALTHS } from '@hoodcloud/domain/state/node-state';
 import { type Selectable, sql } from 'kysely';
-import { containsText } from '../db/contains-text.ts';
-import type { Db } from '../db/database.ts';
+import { groupBy } from '../db/batched.ts';
+import { containsText, type Db } from '../db/database.ts';
 import type { NodeComponentsTable, NodeConfigStateTable, NodesTable } from '../db/generated/tables.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
-import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import { notFound } from '../http/problem-error.ts';
+import { shownColumns } from '../http/views.ts';
 import { isOnline, OFFLINE_AFTER_MS } from './liveness.ts';
 import { holdViews } from './node-holds.ts';
 import { lagsOf } from './node-metrics.ts';
@@ -101,9 +102,7 @@ async function componentsOf(db: Db, nodeIds: readonly string[]): Promise<Map<str
     .where('c.node_id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .orderBy('c.binary_name')
     .execute();
-  const byNode = new Map<string, ComponentRow[]>();
-  for (const row of rows) byNode.set(row.node_id, [...(byNode.get(row.node_id) ?? []), row]);
-  return byNode;
+  return groupBy(rows, ({ node_id }) => node_id);
 }
 
 function nodeView(
@@ -114,32 +113,14 @@ function nodeView(
 ): Omit<NodeView, 'holds'> {
   const agent_version = agentRelease(row.agent_version, row.agent_capabilities);
   return {
-    id: row.id,
-    name: row.name,
-    chain_profile_id: row.chain_profile_id,
-    node_type: row.node_type,
+    ...shownColumns(nodeSchema, row),
     labels: row.labels as Record<string, string>,
-    state: row.state,
     display_state: displayState(row.state, row.application_health, row.sync_status).text,
-    application_health: row.application_health,
-    sync_status: row.sync_status,
-    height: row.height,
-    height_grew_at: timestampOrNull(row.height_grew_at),
     signing: signingView(row, now),
     online: isOnline(row.last_heartbeat_at, now),
-    last_heartbeat_at: timestampOrNull(row.last_heartbeat_at),
-    clock_skew_ms: row.clock_skew_ms,
-    joined_at: timestampOrNull(row.joined_at),
-    quarantined_at: timestampOrNull(row.quarantined_at),
-    pending_approval: row.pending_approval,
-    observe_only: row.observe_only,
-    moved_out_at: timestampOrNull(row.moved_out_at),
-    removed_at: timestampOrNull(row.removed_at),
-    platform: row.platform,
     agent_version,
     agent_outdated: isAgentOutdated(agent_version, row.agent_checksum, shipped.get(row.platform)),
     components: components.map((component) => componentView(component, row.state === 'maintenance', now)),
-    created_at: timestamp(row.created_at),
   };
 }
 
@@ -147,25 +128,14 @@ function componentView(row: ComponentRow, inMaintenance: boolean, now: Date): No
   const changing = inMaintenance || row.updated_at < (row.version_set_at ?? row.updated_at);
   const { rolled_out_checksum: rolledOut, running_checksum: running, installed_checksum: installed } = row;
   return {
-    binary_name: row.binary_name,
-    runtime_type: row.runtime_type,
-    artifact_kind: row.artifact_kind,
-    active: row.active,
-    main_pid: row.main_pid,
-    restarts: row.restarts,
-    running_checksum: row.running_checksum,
-    installed_checksum: row.installed_checksum,
-    reported_version: row.reported_version,
+    ...shownColumns(nodeSchema.shape.components.element, row),
     binary_version: row.binary_version ?? null,
     version_source: (row.version_source ?? 'unknown') as NodeView['components'][number]['version_source'],
     configs: configsOf(row),
-    crashed: row.crashed,
     crash_looping: isCrashLooping(row.restart_times.map(Number), now.getTime()),
-    other_instances: row.other_instances,
     health: APPLICATION_HEALTHS.find((known) => known === row.health) ?? 'unknown',
     checkpoints: row.checkpoints as CheckpointView[],
     host_changes: inMaintenance ? [] : row.host_changes,
-    health_error: row.health_error,
     drift: changing ? null : driftOf({ rolledOut, running, installed }),
   };
 }
@@ -180,4 +150,11 @@ function configsOf(row: ComponentRow): NodeView['components'][number]['configs']
       const missing = (seen === undefined || seen === '') && written !== '';
       return { path, state: seen === written ? 'as_written' : missing ? 'missing' : 'edited' };
     });
+}
+
+/** @throws ProblemError 404 */
+export async function nodeById(db: Db, id: string): Promise<NodeView> {
+  const node = await findNode(db, id);
+  if (!node) throw notFound('node', id);
+  return node;
 }

@@ -1,3 +1,4 @@
+import type { NodeDuty } from '@hoodcloud/domain/node/node-duty';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -43,3 +44,36 @@ export async function writeNodeReadings(tx: Db, rows: readonly NodeReading[]): P
 export async function forgetSigning(db: Db, nodeId: string): Promise<void> {
   await db.updateTable('nodes').set({ signing: null, signed_at: null }).where('id', '=', nodeId).execute();
 }
+
+/**
+ * The duties of each node according to its latest heartbeat, by node ID. A duty is unknown if the node has no
+ * heartbeat, or if the duty was added to the profile after that heartbeat.
+ */
+export async function loadDuties(
+  db: Db,
+  names: readonly string[],
+  nodeIds: readonly string[],
+): Promise<Map<string, NodeDuty[]>> {
+  if (names.length === 0 || nodeIds.length === 0) return new Map();
+  const { rows } = await sql<{ id: string; duties: NodeDuty[] | null }>`
+    select n.id, h.judged -> 'duties' as duties
+      from unnest(${[...nodeIds]}::uuid[]) as n(id)
+      left join lateral (select judged from node_heartbeats
+                          where node_id = n.id order by received_at desc limit 1) as h on true`.execute(db);
+  return new Map(rows.map(({ id, duties }) => [id, names.map((name) => dutyOf(duties ?? [], name))]));
+}
+
+function dutyOf(judged: readonly NodeDuty[], name: string): NodeDuty {
+  return judged.find((duty) => duty.name === name) ?? { name, free: null, waitSeconds: null, missing: [] };
+}
+
+/**
+ * The peer count in `part`, one component of a stored heartbeat; null if it has none. Profiles do not name a peer metric,
+ * so it is recognised by its name among those that the health expressions read. `substrate_needs_peers` is a flag.
+ */
+export const PEERS_OF_PART = sql<number | null>`(
+  select sum((metric ->> 'value')::float8)
+    from jsonb_array_elements(part -> 'metrics') as metric
+   where metric ->> 'name' ~ '(^|_)(peers|peer_count)$' and metric ->> 'name' !~ '(needs|max|min)_peers$'
+     and jsonb_typeof(metric -> 'value') = 'number'
+   group by metric ->> 'name' order by metric ->> 'name' limit 1)`;

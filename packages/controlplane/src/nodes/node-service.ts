@@ -2,11 +2,10 @@ import { randomBytes } from 'node:crypto';
 import type { CreateNodeRequest, JoinTokenView } from '@hoodcloud/contracts/http/nodes';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
-import { appendEvent } from '../events/append-event.ts';
+import { type Db, json } from '../db/database.ts';
+import { appendEvent, nodeSubject } from '../events/append-event.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
-import { hashAgentSecret } from './agent-secret.ts';
+import { hashAgentSecret } from './agent-credentials.ts';
 
 /** The chain's profile has no such node type. */
 export class UnknownNodeTypeError extends DomainError {
@@ -63,7 +62,7 @@ export async function insertNode(db: Db, { reason, ...node }: NewNode, actor: st
     .returning('id')
     .executeTakeFirstOrThrow();
   const data = { name: node.name, chain_profile_id: node.chain_profile_id, reason: reason ?? null };
-  await appendEvent(db, { kind: 'node_added', subjectType: 'node', subjectId: id, nodeId: id, actor, data });
+  await appendEvent(db, { kind: 'node_added', ...nodeSubject(id), actor, data });
   return id;
 }
 
@@ -94,6 +93,6 @@ export async function issueJoinToken(
     .values({ node_id: nodeId, token_hash: hashAgentSecret(token), created_by: actor, expires_at: expiresAt })
     .execute();
   const data = { expires_at: expiresAt.toISOString(), reason: reason ?? null };
-  await appendEvent(db, { kind: 'join_token_issued', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(db, { kind: 'join_token_issued', ...nodeSubject(nodeId), actor, data });
   return { node_id: nodeId, join_token: token, expires_at: expiresAt.toISOString() };
 }

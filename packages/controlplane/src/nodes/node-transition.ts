@@ -3,7 +3,7 @@ import { NODE_STATE_TRANSITIONS, type NodeState } from '@hoodcloud/domain/state/
 import { assertTransition, canTransition } from '@hoodcloud/domain/state/transition';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { appendEvents } from '../events/append-event.ts';
+import { appendEvents, nodeSubject } from '../events/append-event.ts';
 
 export interface NodeTransition {
   readonly nodeId: string;
@@ -53,10 +53,7 @@ async function transitionNodes(
     db,
     rows.map(({ id }) => ({
       kind: 'node_state_changed',
-      subjectType: 'node',
-      subjectId: id,
-      rolloutId: change.rolloutId ?? null,
-      nodeId: id,
+      ...nodeSubject(id, change.rolloutId),
       reason: reasons.get(id) ?? null,
       actor: change.actor,
       data: { from: change.from, to: change.to },

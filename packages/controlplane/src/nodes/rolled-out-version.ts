@@ -1,7 +1,6 @@
 import { sql, type Updateable } from 'kysely';
-import type { Db } from '../db/database.ts';
+import { type Db, json } from '../db/database.ts';
 import type { NodeConfigStateTable } from '../db/generated/tables.ts';
-import { json } from '../db/json.ts';
 
 interface ComponentKey {
   readonly node_id: string;

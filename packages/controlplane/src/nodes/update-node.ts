@@ -1,9 +1,8 @@
 import type { UpdateNodeRequest } from '@hoodcloud/contracts/http/nodes';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
-import { appendEvent } from '../events/append-event.ts';
+import { type Db, json } from '../db/database.ts';
+import { appendEvent, nodeSubject } from '../events/append-event.ts';
 import { releaseRemovedName } from './node-service.ts';
 
 export interface NodeUpdate extends UpdateNodeRequest {
@@ -34,7 +33,7 @@ export async function updateNode(tx: Db, nodeId: string, update: NodeUpdate, act
     .where('id', '=', nodeId)
     .execute();
   const data = { name, previous_name: node.name, node_type, labels, reason };
-  await appendEvent(tx, { kind: 'node_updated', subjectType: 'node', subjectId: nodeId, nodeId, actor, data });
+  await appendEvent(tx, { kind: 'node_updated', ...nodeSubject(nodeId), actor, data });
 }
 
 export class NodeRemovedError extends DomainError {

@@ -7,8 +7,7 @@ import type {
 import { WORST_FIRST } from '@hoodcloud/contracts/http/signing-text';
 import type { SigningStatus } from '@hoodcloud/domain/signing/signing';
 import { type RawBuilder, type Selectable, sql } from 'kysely';
-import { containsText } from '../db/contains-text.ts';
-import type { Db } from '../db/database.ts';
+import { containsText, type Db } from '../db/database.ts';
 import type { NodesTable } from '../db/generated/tables.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { OFFLINE_AFTER_MS } from './liveness.ts';

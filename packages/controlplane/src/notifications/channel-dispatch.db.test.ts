@@ -9,7 +9,7 @@ import { channelDispatch, pauseAfter } from './channel-dispatch.ts';
 import { registerChannels } from './channel-store.ts';
 import { DeliveryError, type NotificationMessage } from './message/notification-message.ts';
 import { findChannel, listDeliveries } from './notification-read-model.ts';
-import { requestResend, requestTest } from './notification-service.ts';
+import { requestResend, requestTest } from './ordered-deliveries.ts';
 
 const HOOK = {
   type: 'webhook',

@@ -15,9 +15,11 @@ import {
   noteDelivered,
   noteFailure,
   readChannelState,
+  registerChannels,
 } from './channel-store.ts';
 import { DeliveryError, type NotificationChannel, type NotificationMessage } from './message/notification-message.ts';
 import { countNotification } from './notification-metrics.ts';
+import type { OpenChannel } from './open-channels.ts';
 import { sendRequested } from './ordered-deliveries.ts';
 
 /** The fallback poll interval. New events wake the loop immediately. */
@@ -42,7 +44,6 @@ export function channelDispatch(parts: DispatchParts, config: ChannelConfig, cha
     name: `notify-${config.name}`,
     intervalMs: INTERVAL_MS,
     wokenBy: EVENTS_PUBLISHED,
-    runs: 'leader',
     run: async () => {
       const ordered = await sendRequested(parts.db, config.name, channel);
       const state = await readChannelState(parts.db, config.name);
@@ -137,4 +138,19 @@ async function handleFailure(
 /** Exponential backoff from 2 s to 5 min, with jitter so that channels with the same receiver do not retry together. */
 export function pauseAfter(attempts: number, random: () => number = Math.random): number {
   return Math.round(backoffMs({ firstMs: FIRST_PAUSE_MS, capMs: MOST_PAUSE_MS, jitter: 0.5 }, attempts - 1, random()));
+}
+
+/** Keeps the stored channels in sync with the configuration. */
+export function channelRegistration(db: Database, channels: readonly OpenChannel[]): Reconciler {
+  return {
+    name: 'notification-channels',
+    intervalMs: 30_000,
+    run: async () => {
+      await registerChannels(
+        db,
+        channels.map(({ config }) => config),
+      );
+      return 0; // one run is always enough
+    },
+  };
 }

@@ -1,8 +1,8 @@
 import type { ChannelConfig } from '@hoodcloud/contracts/files/notification-channels';
 import { sql } from 'kysely';
-import type { Database, Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { type Database, type Db, json } from '../db/database.ts';
 import { moveCursor } from '../events/event-cursor.ts';
+import { newestSeq } from '../events/event-read-model.ts';
 import { filterOf } from './channel-filter.ts';
 
 /** The name of a channel's event cursor. */
@@ -31,20 +31,13 @@ async function registerChannel(tx: Db, config: ChannelConfig): Promise<void> {
   const { events = null, chains = null, min_severity, follows_incidents } = filterOf(config);
   const filter = json({ events, chains, min_severity, follows_incidents, max_per_minute });
   const settings = { type, filter, configured: true };
-  const known = await tx.selectFrom('notification_channels').select('name').where('name', '=', name).executeTakeFirst();
-  if (known) {
-    await tx.updateTable('notification_channels').set(settings).where('name', '=', name).execute();
-    return;
-  }
+  const known = await tx.updateTable('notification_channels').set(settings).where('name', '=', name).executeTakeFirst();
+  if (known.numUpdatedRows > 0) return;
   await tx
     .insertInto('notification_channels')
     .values({ name, ...settings })
     .execute();
-  const { newest } = await tx
-    .selectFrom('events')
-    .select((eb) => eb.fn.max('published_seq').as('newest'))
-    .executeTakeFirstOrThrow();
-  await moveCursor(tx, cursorOf(name), newest ?? 0);
+  await moveCursor(tx, cursorOf(name), await newestSeq(tx));
 }
 
 export interface ChannelState {

@@ -1,12 +1,18 @@
 import type { EventKind } from '@hoodcloud/contracts/common/event-kinds';
-import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
-import type { NotificationChannelView, NotificationDeliveryView } from '@hoodcloud/contracts/http/notifications';
-import { sql } from 'kysely';
+import type { Page } from '@hoodcloud/contracts/common/fields';
+import {
+  type deliveryListQuerySchema,
+  type NotificationChannelView,
+  type NotificationDeliveryView,
+  notificationDeliverySchema,
+} from '@hoodcloud/contracts/http/notifications';
+import type { z } from 'zod';
 import type { Db } from '../db/database.ts';
 import { readCursor } from '../events/event-cursor.ts';
 import { listEvents } from '../events/event-read-model.ts';
-import { decodeCursor, toPage } from '../http/page-cursor.ts';
-import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import { newestFirst } from '../http/page-cursor.ts';
+import { orNotFound } from '../http/problem-error.ts';
+import { shownColumns, timestamp, timestampOrNull } from '../http/views.ts';
 import { type ChannelFilter, usualKinds, wants } from './channel-filter.ts';
 import { cursorOf } from './channel-store.ts';
 
@@ -71,30 +77,20 @@ async function channelView(db: Db, row: ChannelRow): Promise<NotificationChannel
   };
 }
 
-export interface DeliveryFilter extends PageQuery {
-  readonly channel?: string | undefined;
-  readonly status?: NotificationDeliveryView['status'] | undefined;
-}
+type DeliveryFilter = z.infer<typeof deliveryListQuerySchema>;
 
 /** One page of dead letters, their retries and test messages, newest first. */
 export async function listDeliveries(db: Db, filter: DeliveryFilter): Promise<Page<NotificationDeliveryView>> {
-  let select = selectDeliveries(db)
-    .orderBy('d.created_at', 'desc')
-    .orderBy('d.id', 'desc')
-    .limit(filter.limit + 1);
+  let select = selectDeliveries(db);
   if (filter.channel) select = select.where('d.channel', '=', filter.channel);
   if (filter.status) select = select.where('d.status', '=', filter.status);
-  if (filter.cursor) {
-    const [createdAt, id] = decodeCursor(filter.cursor, ['time', 'uuid']);
-    select = select.where(sql<boolean>`(d.created_at, d.id) < (${createdAt}::timestamptz, ${id}::uuid)`);
-  }
-  return toPage(await select.execute(), filter.limit, deliveryView, (row) => [row.created_at_text, row.id]);
+  return newestFirst(select, 'd', filter, deliveryView);
 }
 
-/** One message; null when there is none. */
-export async function findDelivery(db: Db, id: string): Promise<NotificationDeliveryView | null> {
+/** One message. @throws ProblemError 404 */
+export async function deliveryById(db: Db, id: string): Promise<NotificationDeliveryView> {
   const row = await selectDeliveries(db).where('d.id', '=', id).executeTakeFirst();
-  return row ? deliveryView(row) : null;
+  return deliveryView(orNotFound(row, 'notification_delivery', id));
 }
 
 function selectDeliveries(db: Db) {
@@ -102,23 +98,11 @@ function selectDeliveries(db: Db) {
     .selectFrom('notification_deliveries as d')
     .leftJoin('events as e', 'e.published_seq', 'd.event_seq')
     .selectAll('d')
-    .select(['e.kind as event_kind', 'e.rollout_id', sql<string>`d.created_at::text`.as('created_at_text')]);
+    .select(['e.kind as event_kind', 'e.rollout_id']);
 }
 
 type DeliveryRow = Awaited<ReturnType<ReturnType<typeof selectDeliveries>['executeTakeFirstOrThrow']>>;
 
 function deliveryView(row: DeliveryRow): NotificationDeliveryView {
-  return {
-    id: row.id,
-    channel: row.channel,
-    event_seq: row.event_seq,
-    event_kind: row.event_kind as EventKind | null,
-    rollout_id: row.rollout_id,
-    status: row.status,
-    attempts: row.attempts,
-    last_error: row.last_error,
-    ordered_by: row.ordered_by,
-    created_at: timestamp(row.created_at),
-    ended_at: timestampOrNull(row.ended_at),
-  };
+  return { ...shownColumns(notificationDeliverySchema, row), event_kind: row.event_kind as EventKind | null };
 }

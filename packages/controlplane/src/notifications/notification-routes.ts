@@ -4,7 +4,6 @@ import {
   deliveryListQuerySchema,
   deliveryPageSchema,
   type NotificationChannelView,
-  type NotificationDeliveryView,
   notificationChannelListSchema,
   notificationDeliverySchema,
   resendAnswerSchema,
@@ -15,22 +14,14 @@ import { actorOf } from '../http/actor.ts';
 import { mutation, mutationSchema } from '../http/mutation.ts';
 import { notFound, ProblemError } from '../http/problem-error.ts';
 import { route } from '../http/route.ts';
-import { findChannel, findDelivery, listChannels, listDeliveries } from './notification-read-model.ts';
-import { requestResend, requestTest } from './notification-service.ts';
+import { deliveryById, findChannel, listChannels, listDeliveries } from './notification-read-model.ts';
+import { requestResend, requestTest } from './ordered-deliveries.ts';
 
-const tags = ['notifications'];
 /** Returns 202 because delivery is asynchronous, or 200 for a dry run. */
 const requestedDelivery = { response: { 200: notificationDeliverySchema, 202: notificationDeliverySchema } };
 
 /** Routes that list notification channels and deliveries, send tests and retry dead letters. */
-export function notificationRoutes(db: Database): (api: FastifyInstance) => void {
-  return (api) => {
-    channelRoutes(api, db);
-    deliveryRoutes(api, db);
-  };
-}
-
-function channelRoutes(api: FastifyInstance, db: Database): void {
+export function notificationRoutes(api: FastifyInstance, db: Database): void {
   const params = channelParamsSchema;
   route(api, 'GET', '/notifications/channels', {
     scope: 'read',
@@ -39,7 +30,6 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
     description:
       'Returns every channel that is or once was configured, ordered by name, with its filter, backlog, last ' +
       'error and number of dead letters.',
-    tags,
     response: { 200: notificationChannelListSchema },
     handler: async () => ({ items: await listChannels(db) }),
   });
@@ -50,7 +40,6 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
     description:
       'Queues a test message, which is attempted once. Poll the returned delivery for the result. Fails with ' +
       '409 if the channel is no longer configured.',
-    tags,
     params,
     ...mutationSchema,
     ...requestedDelivery,
@@ -66,7 +55,6 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
     description:
       'Queues each dead letter of the channel for one more attempt and returns their number. Failed test ' +
       'messages are not retried. Fails with 409 if the channel is no longer configured.',
-    tags,
     params,
     ...mutationSchema,
     response: { 200: resendAnswerSchema, 202: resendAnswerSchema },
@@ -75,6 +63,7 @@ function channelRoutes(api: FastifyInstance, db: Database): void {
       return { due: await requestResend(tx, { channel: name }, actorOf(request)) };
     }),
   });
+  deliveryRoutes(api, db);
 }
 
 function deliveryRoutes(api: FastifyInstance, db: Database): void {
@@ -86,7 +75,6 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
     description:
       'Returns one page of dead letters, their retries and test messages, newest first. Notifications that ' +
       'were delivered normally are not listed.',
-    tags,
     querystring: deliveryListQuerySchema,
     response: { 200: deliveryPageSchema },
     handler: ({ query }) => listDeliveries(db, query),
@@ -96,7 +84,6 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
     operationId: 'getNotificationDelivery',
     summary: 'Get a notification delivery',
     description: 'Returns the status, number of attempts and last error of a dead letter or test message.',
-    tags,
     params,
     response: { 200: notificationDeliverySchema },
     handler: (request) => deliveryById(db, request.params.id),
@@ -108,7 +95,6 @@ function deliveryRoutes(api: FastifyInstance, db: Database): void {
     description:
       'Queues the dead letter for one more attempt. Poll the delivery for the result. Fails with 409 if it is ' +
       'not the dead letter of an event, or if its channel is no longer configured.',
-    tags,
     params,
     ...mutationSchema,
     ...requestedDelivery,
@@ -129,10 +115,4 @@ async function configuredChannel(db: Db, name: string): Promise<NotificationChan
   if (!channel) throw notFound('notification_channel', name);
   if (channel.configured) return channel;
   throw new ProblemError(409, 'channel_not_configured', `The configuration no longer names the channel ${name}.`);
-}
-
-async function deliveryById(db: Db, id: string): Promise<NotificationDeliveryView> {
-  const delivery = await findDelivery(db, id);
-  if (!delivery) throw notFound('notification_delivery', id);
-  return delivery;
 }

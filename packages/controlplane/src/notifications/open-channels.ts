@@ -9,8 +9,7 @@ import { emailChannel } from './channels/email-channel.ts';
 import { pagerDutyChannel } from './channels/pagerduty-channel.ts';
 import { slackChannel } from './channels/slack-channel.ts';
 import { telegramChannel } from './channels/telegram-channel.ts';
-import { webhookChannel } from './channels/webhook-channel.ts';
-import { webhookKey } from './channels/webhook-signature.ts';
+import { webhookChannel, webhookKey } from './channels/webhook-channel.ts';
 import type { NotificationChannel } from './message/notification-message.ts';
 
 export interface OpenChannel {

@@ -1,8 +1,10 @@
 import { messageIdOf } from '@hoodcloud/contracts/events/event-message';
-import { sql } from 'kysely';
-import type { Database } from '../db/database.ts';
+import { type Selectable, sql } from 'kysely';
+import type { Database, Db } from '../db/database.ts';
+import type { NotificationDeliveriesTable } from '../db/generated/tables.ts';
 import { listEvents } from '../events/event-read-model.ts';
-import { timestamp } from '../http/timestamps.ts';
+import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
+import { timestamp } from '../http/views.ts';
 import { noteDelivered } from './channel-store.ts';
 import { DeliveryError, type NotificationChannel, type NotificationMessage } from './message/notification-message.ts';
 import { countNotification } from './notification-metrics.ts';
@@ -55,12 +57,7 @@ async function tryOnce(
   }
 }
 
-interface RequestedRow {
-  readonly id: string;
-  readonly event_seq: number | null;
-  readonly ordered_by: string | null;
-  readonly created_at: Date;
-}
+type RequestedRow = Selectable<NotificationDeliveriesTable>;
 
 async function messageOf(db: Database, row: RequestedRow): Promise<NotificationMessage | null> {
   if (row.event_seq === null) {
@@ -76,4 +73,42 @@ async function messageOf(db: Database, row: RequestedRow): Promise<NotificationM
 async function isUnresolved(db: Database, incidentId: string): Promise<boolean> {
   const incident = await db.selectFrom('incidents').select('status').where('id', '=', incidentId).executeTakeFirst();
   return incident !== undefined && incident.status !== 'resolved';
+}
+
+/**
+ * Queues a test message.
+ * @returns the ID of the delivery that will hold the result
+ */
+export async function requestTest(db: Db, channel: string, actor: string): Promise<string> {
+  const { id } = await db
+    .insertInto('notification_deliveries')
+    .values({ channel, status: 'due', ordered_by: actor })
+    .returning('id')
+    .executeTakeFirstOrThrow();
+  await wakeChannels(db);
+  return id;
+}
+
+/**
+ * Queues one dead letter, or all of a channel, for another attempt.
+ * @returns the number queued
+ */
+export async function requestResend(
+  db: Db,
+  which: { id: string } | { channel: string },
+  actor: string,
+): Promise<number> {
+  let update = db
+    .updateTable('notification_deliveries')
+    .set({ status: 'due', ordered_by: actor, ended_at: null })
+    .where('status', '=', 'dead')
+    .where('event_seq', 'is not', null);
+  update = 'id' in which ? update.where('id', '=', which.id) : update.where('channel', '=', which.channel);
+  const { numUpdatedRows } = await update.executeTakeFirst();
+  await wakeChannels(db);
+  return Number(numUpdatedRows);
+}
+
+async function wakeChannels(db: Db): Promise<void> {
+  await sql`select pg_notify(${EVENTS_PUBLISHED}, '')`.execute(db);
 }

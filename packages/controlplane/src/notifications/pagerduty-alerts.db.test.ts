@@ -9,7 +9,7 @@ import { channelDispatch } from './channel-dispatch.ts';
 import { registerChannels } from './channel-store.ts';
 import { pagerDutyChannel } from './channels/pagerduty-channel.ts';
 import { findChannel } from './notification-read-model.ts';
-import { requestResend } from './notification-service.ts';
+import { requestResend } from './ordered-deliveries.ts';
 
 const KEY = 'k'.repeat(32);
 const actor = 'key:ops';

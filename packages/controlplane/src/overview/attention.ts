@@ -5,7 +5,7 @@ import { messagesOf } from '@hoodcloud/contracts/http/view-text';
 import { isAgentOutdated } from '@hoodcloud/domain/release/agent-binary';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { timestamp } from '../http/timestamps.ts';
+import { timestamp } from '../http/views.ts';
 import { loadShippedAgents } from '../nodes/shipped-agents.ts';
 
 const MOST_ITEMS = 50;

@@ -3,7 +3,7 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertGroup } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { json } from '../db/json.ts';
+import { json } from '../db/database.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 

@@ -1,12 +1,15 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { heldReason } from '@hoodcloud/domain/node/node-hold';
 import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
+import { deadlineWarning } from '@hoodcloud/domain/plan/plan-estimate';
 import { endangersQuorum } from '@hoodcloud/domain/plan/plan-share';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { mayComeLate } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
@@ -14,7 +17,8 @@ import { claimWarnings, forkWarnings, haltQuorumWarnings } from '../rollouts/cre
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
-import { deadlineWarnings } from './deadline-warnings.ts';
+import { readUpcoming } from '../upcoming/read-upcoming.ts';
+import { readAnnouncements } from '../upcoming/store/announcements.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
 import { templateWarnings } from './template-warnings.ts';
 
@@ -205,4 +209,28 @@ function risks(
     if (state === 'refused' || state === 'unreachable') found.push(`${url}: ${remark}`);
   }
   return found;
+}
+
+/** The chain's forks by time and the announced deadlines of the plan's component, each against the plan's times. */
+async function deadlineWarnings(
+  db: Db,
+  plan: Pick<RolloutPlanView, 'chain_profile_id' | 'binary_name' | 'schedule' | 'estimate'>,
+): Promise<string[]> {
+  const { chain_profile_id: chain, schedule, estimate } = plan;
+  const dated = (await readUpcoming(db, { chain })).filter(({ height, due_at }) => height === null && due_at !== null);
+  if (dated.length === 0) return [];
+  const announced = new Set((await readAnnouncements(db, chain)).map(({ dueAt }) => dueAt));
+  // `due_at` may also be the start time of a rollout, which is no deadline.
+  const isDeadline = ({ binary_name, announcements, due_at }: UpcomingUpgradeView): boolean =>
+    binary_name === plan.binary_name && announcements.length > 0 && announced.has(Date.parse(due_at ?? ''));
+  const startAt = schedule?.first_start_at ? Date.parse(schedule.first_start_at) : null;
+  const times = { now: Date.now(), startAt, durationMs: estimate.rollout_ms };
+  return dated
+    .filter((upgrade) => upgrade.timed_fork !== undefined || isDeadline(upgrade))
+    .map(({ due_at, timed_fork, name, readiness }) =>
+      deadlineWarning(
+        { at: Date.parse(due_at ?? ''), isFork: timed_fork !== undefined, name: oneLine(name), readiness },
+        times,
+      ),
+    );
 }

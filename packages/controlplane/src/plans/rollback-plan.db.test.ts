@@ -6,10 +6,10 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { json } from '../db/json.ts';
+import { json } from '../db/database.ts';
 import { ChainFiles } from '../manifests/chain-files.ts';
 import { writeCommands } from '../rollouts/attempt/write-commands.ts';
-import { beginRollback } from '../rollouts/progress/begin-rollback.ts';
+import { beginRollback } from '../rollouts/progress/rollout-activities.ts';
 import { lockRollout } from '../rollouts/store/rollout-row.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 

@@ -8,7 +8,7 @@ import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/r
 import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Db } from '../db/database.ts';
-import { reasonView } from '../http/reason-view.ts';
+import { reasonView } from '../http/views.ts';
 import { powerShares } from '../rollouts/create/power-shares.ts';
 import { type PreparedRollout, prepareRollout, type RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
@@ -21,8 +21,7 @@ import { configDiffs } from './config-diffs.ts';
 import { checkHosts } from './hosts/check-hosts.ts';
 import { withHostDiffs } from './hosts/host-diffs.ts';
 import { knownAs } from './known-as.ts';
-import { pastUpgrades } from './past-upgrades.ts';
-import { planSchedule } from './plan-schedule.ts';
+import { pastUpgrades, planSchedule } from './plan-schedule.ts';
 import { planShares } from './plan-shares.ts';
 import { planWarnings } from './plan-warnings.ts';
 

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { PolicyKind, PutPolicyInput } from '@hoodcloud/contracts/http/policies';
+import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { type Selectable, sql } from 'kysely';
-import type { Db } from '../db/database.ts';
+import { type Db, json } from '../db/database.ts';
 import type { PoliciesTable } from '../db/generated/tables.ts';
-import { json } from '../db/json.ts';
 import { appendEvent } from '../events/append-event.ts';
-import { wakeActiveRollouts } from './wake-active-rollouts.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 
 export interface PolicyRef {
   readonly kind: PolicyKind;
@@ -81,4 +81,14 @@ export async function removePolicy(tx: Db, row: PolicyRow, actor: string): Promi
 
 function specOf(row: PolicyRow | null): Record<string, unknown> | null {
   return row === null ? null : (row.spec as Record<string, unknown>);
+}
+
+/** Wakes every active rollout to re-evaluate what it is waiting for. */
+async function wakeActiveRollouts(db: Db): Promise<void> {
+  const rollouts = await db
+    .selectFrom('rollouts')
+    .select('id')
+    .where('status', 'in', ACTIVE_ROLLOUT_STATUSES)
+    .execute();
+  for (const { id } of rollouts) await wakeRollout(db, id);
 }

@@ -1,9 +1,9 @@
-import type { PolicyView } from '@hoodcloud/contracts/http/policies';
+import { type PolicyView, policySchema } from '@hoodcloud/contracts/http/policies';
 import { covers, type PolicyScope, type ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import type { Selectable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { PoliciesTable } from '../db/generated/tables.ts';
-import { timestamp } from '../http/timestamps.ts';
+import { shownColumns } from '../http/views.ts';
 
 /** API views of policies, each with the number of nodes it covers. The fleet is read once for all of them. */
 export async function policyViews(db: Db, rows: readonly Selectable<PoliciesTable>[]): Promise<PolicyView[]> {
@@ -11,32 +11,15 @@ export async function policyViews(db: Db, rows: readonly Selectable<PoliciesTabl
   return rows.map((row) => {
     const spec = row.spec as PolicyView['spec'] & { readonly scope?: PolicyScope };
     const covered = fleet.filter((node) => covers(spec.scope ?? {}, node)).length;
-    const { id, name, revision, managed_by, created_by, updated_by } = row;
-    return {
-      id,
-      kind: row.kind,
-      name,
-      spec,
-      revision,
-      managed_by,
-      created_by,
-      created_at: timestamp(row.created_at),
-      updated_by,
-      updated_at: timestamp(row.updated_at),
-      covered_nodes: covered,
-    };
+    return { ...shownColumns(policySchema, row), spec, covered_nodes: covered };
   });
 }
 
 async function scopedFleet(db: Db): Promise<ScopedNode[]> {
   const rows = await db
     .selectFrom('nodes')
-    .select(['chain_profile_id', 'node_type', 'labels'])
+    .select(['chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels'])
     .where('state', 'not in', ['terminated', 'failed'])
     .execute();
-  return rows.map((row) => ({
-    chainProfileId: row.chain_profile_id,
-    nodeType: row.node_type,
-    labels: row.labels as ScopedNode['labels'],
-  }));
+  return rows as ScopedNode[];
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { json } from '../db/json.ts';
+import { json } from '../db/database.ts';
 import { HealthFixture } from '../testing/health/health-fixture.ts';
 import { daysAgo, KEEP, RetentionFixture } from '../testing/retention/retention-fixture.ts';
 import { retention } from './retention-loop.ts';

@@ -1,13 +1,10 @@
 import { type Keep, retentionCutoffs } from '@hoodcloud/domain/policy/retention';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
-import { expireFiles } from '../stored-files/expire-files.ts';
-import { eventPrunings } from './event-pruning.ts';
-import { type EventConsumers, readEvents } from './event-readers.ts';
+import { expireFiles } from '../stored-files/file-needs.ts';
+import { type EventConsumers, eventPrunings, readEvents } from './event-pruning.ts';
 import { PRUNE_LIMITS, type PruneLimits, pruneInTurn } from './prune.ts';
 import { prunings } from './prunings.ts';
-
-const INTERVAL_MS = 60_000;
 
 /**
  * The only loop that deletes rows by age. A run takes a few seconds and pauses between statements. If more rows are
@@ -21,9 +18,7 @@ export function retention(
 ): Reconciler {
   return {
     name: 'retention',
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
+    intervalMs: 60_000,
     run: async (now) => {
       const { upTo, oldestUnread } = await readEvents(db, consumers);
       const cutoffs = retentionCutoffs(now, keep, oldestUnread);

@@ -1,7 +1,9 @@
 import type { CreateRolloutGroupRequest } from '@hoodcloud/contracts/http/rollout-groups';
+import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { ANY_NODE_TYPE } from '@hoodcloud/domain/node/node-types';
+import { resolveAliases } from '../rollouts/create/request-aliases.ts';
 import type { RolloutFiles } from '../rollouts/create/upgrade-definition.ts';
-import { GroupRulesError } from './group-errors.ts';
+import { RolloutRulesError } from '../rollouts/store/rollout-errors.ts';
 
 type Entry = CreateRolloutGroupRequest['component_order'][number];
 
@@ -13,7 +15,7 @@ export type CompleteGroupRequest = Omit<CreateRolloutGroupRequest, 'node_type' |
 
 /**
  * Fills in what the manifests and the chain's profile already say.
- * @throws GroupRulesError when they do not say it; ConfigFileNotFoundError, FileFormatError
+ * @throws RolloutRulesError when they do not say it; ConfigFileNotFoundError, FileFormatError
  */
 export async function completeRequest(
   files: RolloutFiles,
@@ -37,6 +39,35 @@ export async function completeRequest(
   return { ...request, ...staging, node_type, component_order };
 }
 
-function missing(field: string, what: string): GroupRulesError {
-  return new GroupRulesError([{ field, code: 'missing', message: `Set ${what}.` }]);
+function missing(field: string, what: string): RolloutRulesError {
+  return new RolloutRulesError([{ field, code: 'missing', message: `Set ${what}.` }], 'group');
+}
+
+export type ComponentRequest = CompleteGroupRequest['component_order'][number];
+
+/** The component as a rollout: its own settings, then the group's, then the defaults of `POST /rollouts`. */
+export function componentRequest(group: CompleteGroupRequest, component: ComponentRequest): CreateRolloutBody {
+  const { component_index: _, ...own } = component;
+  const replaced = replacedBy(component);
+  const inherited = Object.entries(resolveAliases(group)).filter(
+    ([field]) => field in createRolloutSchema.shape && !replaced.includes(field),
+  );
+  const given = Object.entries(resolveAliases(own)).filter(([, value]) => value !== undefined);
+  const version = group.desired_versions[component.binary_name];
+  // In auto mode the manifest says the version, and `versionMismatch` compares.
+  const target = component.upgrade_id === undefined && version !== undefined ? { target_version: version } : {};
+  return createRolloutSchema.parse({ ...Object.fromEntries([...inherited, ...given]), ...target });
+}
+
+/** The group's ordering fields that the component's own would conflict with. It has no way to unset them. */
+function replacedBy(own: ComponentRequest): string[] {
+  const hasNoCanaries = own.strategy !== undefined && own.strategy !== 'canary';
+  return [
+    ...(hasNoCanaries || own.canary_node_ids || own.canary_selector ? ['canary_node_ids', 'canary_selector'] : []),
+    ...(own.canary_size === undefined ? [] : ['canary_node_ids']),
+    ...(own.canary_node_ids ? ['canary_size'] : []),
+    ...(own.strategy === 'all_at_once' ? ['batches', 'ramp'] : []),
+    ...(own.batch_size === undefined ? [] : ['ramp']),
+    ...(own.ramp ? ['batch_size'] : []),
+  ];
 }

@@ -2,24 +2,21 @@ import { randomUUID } from 'node:crypto';
 import type { CreateRolloutGroupRequest, RolloutGroupPlanView } from '@hoodcloud/contracts/http/rollout-groups';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { deadlineWarning } from '@hoodcloud/domain/group/group-deadline';
-import type { Db } from '../db/database.ts';
-import { databaseNow } from '../db/database-clock.ts';
-import { json } from '../db/json.ts';
+import { type Db, databaseNow, json } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { planView } from '../plans/rollout-plan.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { takeChain } from '../rollouts/store/chain-owner.ts';
-import { RolloutActiveError } from '../rollouts/store/rollout-errors.ts';
+import { RolloutActiveError, RolloutRulesError } from '../rollouts/store/rollout-errors.ts';
 import { type CompleteGroupRequest, completeRequest } from './complete-request.ts';
-import { GroupRulesError } from './group-errors.ts';
+import type { StoredComponent } from './group-row.ts';
 import { type PreparedComponent, type PreparedGroup, prepareGroup } from './prepare-group.ts';
-import type { StoredComponent } from './stored-component.ts';
 
 /**
  * Creates a pending group in the caller's transaction: inserts the row with the drafts of all components, claims the
  * chain and appends the event. Manifests and templates are read only now.
  * @returns its id
- * @throws GroupRulesError with all violations; RolloutActiveError when the only one is that the chain is taken
+ * @throws RolloutRulesError with all violations; RolloutActiveError when the only one is that the chain is taken
  */
 export async function createGroup(
   tx: Db,
@@ -111,7 +108,7 @@ function deadlineWarnings(
 
 function refuseBroken(request: CompleteGroupRequest, { violations, activeOwner }: PreparedGroup): void {
   const others = violations.filter(({ rule }) => rule !== 5);
-  if (others.length > 0) throw new GroupRulesError(violations);
+  if (others.length > 0) throw new RolloutRulesError(violations, 'group');
   if (violations.length > 0) throw new RolloutActiveError(request.chain_profile_id, activeOwner);
 }
 

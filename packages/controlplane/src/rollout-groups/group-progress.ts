@@ -3,20 +3,19 @@ import { decideGroup } from '@hoodcloud/domain/group/decide-group';
 import { GROUP_ACTOR, type GroupDecision } from '@hoodcloud/domain/group/group-decision';
 import type { GroupSnapshot } from '@hoodcloud/domain/group/group-snapshot';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
-import type { Database, Db } from '../db/database.ts';
-import { databaseNow } from '../db/database-clock.ts';
-import { json } from '../db/json.ts';
+import { type Database, type Db, databaseNow, json } from '../db/database.ts';
 import { requestForGroup } from '../rollouts/control/request-control.ts';
 import { beginComponent, beginQueuedComponent } from '../rollouts/create/begin-component.ts';
-import { nameNodesIn } from '../rollouts/store/name-nodes.ts';
+import { actorOf } from '../rollouts/progress/rollout-progress.ts';
+import { nameNodesOf } from '../rollouts/store/name-nodes.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
-import type { GroupAnswer, SignalledGroupControl } from '../workflows/activity-types.ts';
-import { type GroupRow, lockGroup } from './group-row.ts';
+import { retryableOnly } from '../temporal/activity-errors.ts';
+import type { GroupActivities, GroupAnswer, SignalledGroupControl } from '../workflows/activity-types.ts';
+import { type GroupRow, lockGroup, storedComponents } from './group-row.ts';
 import { transitionGroup, turnGroupRound } from './group-transition.ts';
 import { componentRollouts, loadGroupSnapshot } from './load-group-snapshot.ts';
 import { cancelUnneededComponents } from './queued-components.ts';
-import { storeSignalledGroupControls } from './signalled-group-controls.ts';
-import { storedComponents } from './stored-component.ts';
+import { storeSignalledGroupControls } from './request-group-control.ts';
 
 /**
  * `UpdateGroupProgress`, the evaluation step of the group's workflow: takes a snapshot, calls `decideGroup` and applies
@@ -48,11 +47,12 @@ async function applyStatus(
   decision: GroupDecision,
   snapshot: GroupSnapshot,
 ): Promise<GroupRow> {
-  if (decision.kind === 'roll_back') return turnGroupRound(db, group, decision.reason, actorOf(decision.reason));
+  if (decision.kind === 'roll_back')
+    return turnGroupRound(db, group, decision.reason, actorOf(decision.reason, GROUP_ACTOR));
   if (decision.status === group.status) return group;
   const ends = decision.kind === 'pause' || decision.kind === 'finish';
   const why = ends ? decision.reason : reasonToRun(group, snapshot);
-  return transitionGroup(db, group, decision.status, why, actorOf(why));
+  return transitionGroup(db, group, decision.status, why, actorOf(why, GROUP_ACTOR));
 }
 
 /** Attributes a start or resume to the latest control that could have caused it, or else to the group itself. */
@@ -61,11 +61,6 @@ function reasonToRun(group: GroupRow, { controls }: GroupSnapshot): Reason {
   const control = controls.findLast(({ kind }) => kinds.includes(kind));
   const code = group.status === 'pending' ? 'started_by_operator' : 'resumed_by_operator';
   return reason(code, { actor: control?.actor ?? GROUP_ACTOR });
-}
-
-/** The operator that a reason names, or the group itself. */
-function actorOf({ code, params }: Reason): string {
-  return code.endsWith('_by_operator') && typeof params.actor === 'string' ? params.actor : GROUP_ACTOR;
 }
 
 /** Applies the rest of the decision to the database and returns what the workflow must do. */
@@ -119,14 +114,9 @@ async function rememberDecision(db: Db, groupId: string, decision: GroupDecision
     .execute();
 }
 
-/** Replaces node ids with names in the decision's reasons. */
-async function nameNodesOf(db: Db, decision: GroupDecision): Promise<GroupDecision> {
-  if (decision.kind === 'roll_back' || decision.kind === 'finish') {
-    const [named = decision.reason] = await nameNodesIn(db, [decision.reason]);
-    return { ...decision, reason: named };
-  }
-  const reasons = await nameNodesIn(db, decision.reasons);
-  return decision.kind === 'pause'
-    ? { ...decision, reason: reasons[0] ?? decision.reason, reasons }
-    : { ...decision, reasons };
+/** The activity of `RolloutGroupWorkflow`. */
+export function groupActivities(db: Database, sources: Pick<TargetSources, 'chains'>): GroupActivities {
+  return retryableOnly({
+    UpdateGroupProgress: ({ groupId, controlsByHand }) => updateGroupProgress(db, sources, groupId, controlsByHand),
+  });
 }

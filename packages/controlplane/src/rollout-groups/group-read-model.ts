@@ -1,52 +1,47 @@
-import type { Page, PageQuery, ReasonView } from '@hoodcloud/contracts/common/fields';
-import type {
-  ComponentProgress,
-  RolloutGroupDetail,
-  RolloutGroupStatusView,
-  RolloutGroupView,
+import type { Page, ReasonView } from '@hoodcloud/contracts/common/fields';
+import {
+  type ComponentProgress,
+  type RolloutGroupDetail,
+  type RolloutGroupStatusView,
+  type RolloutGroupView,
+  type rolloutGroupListQuerySchema,
+  rolloutGroupSchema,
 } from '@hoodcloud/contracts/http/rollout-groups';
 import { explainGroup } from '@hoodcloud/domain/explain/explain-group';
+import { holdsSomeNodes, isWaitingReason } from '@hoodcloud/domain/explain/waiting-reasons';
 import { groupControlVerdict } from '@hoodcloud/domain/group/group-control-verdict';
 import type { GroupSnapshot } from '@hoodcloud/domain/group/group-snapshot';
 import { effectiveGroupControls, ROLLOUT_GROUP_CONTROLS } from '@hoodcloud/domain/state/rollout-group-control';
-import type { RolloutGroupStatus } from '@hoodcloud/domain/state/rollout-group-status';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
+import type { z } from 'zod';
 import type { Db } from '../db/database.ts';
-import { isAfterCursor, toPage } from '../http/page-cursor.ts';
-import { reasonView, storedReason, storedReasons } from '../http/reason-view.ts';
-import { timestamp, timestampOrNull } from '../http/timestamps.ts';
+import { newestFirst } from '../http/page-cursor.ts';
+import { orNotFound } from '../http/problem-error.ts';
+import { reasonView, shownColumns, storedReason, storedReasons, timestamp, waitingView } from '../http/views.ts';
 import { rolloutView } from '../rollouts/read/rollout-read-model.ts';
 import { nameNodesIn } from '../rollouts/store/name-nodes.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
-import { type ComponentReadiness, componentReadiness } from './component-readiness.ts';
-import type { GroupRow } from './group-row.ts';
+import { type GroupRow, type StoredComponent, storedComponents } from './group-row.ts';
 import { componentRollouts, loadGroupControls, loadGroupSnapshot } from './load-group-snapshot.ts';
-import { type StoredComponent, storedComponents } from './stored-component.ts';
 
-export interface GroupFilter extends PageQuery {
-  readonly chain_profile_id?: string | undefined;
-  readonly status?: RolloutGroupStatus | undefined;
-}
+export type ComponentReadiness = Pick<ComponentProgress, 'staging' | 'blocked_by'>;
+
+const OF_CANARIES: readonly string[] = ['canary_observation', 'waiting_for_approval'];
+
+type GroupFilter = z.infer<typeof rolloutGroupListQuerySchema>;
 
 /** One page of groups, newest first. */
 export async function listGroups(db: Db, filter: GroupFilter): Promise<Page<RolloutGroupView>> {
-  let select = db
-    .selectFrom('rollout_groups')
-    .selectAll()
-    .select(sql<string>`created_at::text`.as('created_at_text'))
-    .orderBy('created_at', 'desc')
-    .orderBy('id')
-    .limit(filter.limit + 1);
+  let select = db.selectFrom('rollout_groups').selectAll();
   if (filter.chain_profile_id) select = select.where('chain_profile_id', '=', filter.chain_profile_id);
   if (filter.status) select = select.where('status', '=', filter.status);
-  if (filter.cursor) select = select.where(isAfterCursor(filter.cursor));
-  return toPage(await select.execute(), filter.limit, groupView, (row) => [row.created_at_text, row.id]);
+  return newestFirst(select, 'rollout_groups', filter, groupView, 'asc');
 }
 
-/** One group in full; null when there is none. */
-export async function findGroup(db: Db, id: string): Promise<RolloutGroupDetail | null> {
-  const row = await groupRow(db, id);
-  if (!row) return null;
+/** One group in full. @throws ProblemError 404 */
+export async function groupById(db: Db, id: string): Promise<RolloutGroupDetail> {
+  const row = await requireGroup(db, id);
   const rollouts = [...(await componentRollouts(db, id)).values()];
   rollouts.sort((a, b) => a.component_index - b.component_index);
   const snapshot = await loadGroupSnapshot(db, row, Date.now());
@@ -58,10 +53,9 @@ export async function findGroup(db: Db, id: string): Promise<RolloutGroupDetail 
   };
 }
 
-/** Its status with the progress of each component; null when there is none. */
-export async function findGroupStatus(db: Db, id: string): Promise<RolloutGroupStatusView | null> {
-  const row = await groupRow(db, id);
-  if (!row) return null;
+/** Its status with the progress of each component. @throws ProblemError 404 */
+export async function findGroupStatus(db: Db, id: string): Promise<RolloutGroupStatusView> {
+  const row = await requireGroup(db, id);
   const { skips } = effectiveGroupControls(await loadGroupControls(db, id));
   const rollouts = await componentRollouts(db, id);
   const { status, status_reason, direction, failure_policy, waiting } = groupView(row);
@@ -79,13 +73,10 @@ async function reasonsFor(db: Db, snapshot: GroupSnapshot): Promise<ReasonView[]
   return (await nameNodesIn(db, explainGroup(snapshot, Date.now()))).map(reasonView);
 }
 
-/** Whether there is such a group. */
-export async function groupExists(db: Db, id: string): Promise<boolean> {
-  return (await groupRow(db, id)) !== undefined;
-}
-
-function groupRow(db: Db, id: string): Promise<GroupRow | undefined> {
-  return db.selectFrom('rollout_groups').selectAll().where('id', '=', id).executeTakeFirst();
+/** @throws ProblemError 404 */
+export async function requireGroup(db: Db, id: string): Promise<GroupRow> {
+  const row = await db.selectFrom('rollout_groups').selectAll().where('id', '=', id).executeTakeFirst();
+  return orNotFound(row, 'rollout_group', id);
 }
 
 function componentView({ component_index, binary_name, draft }: StoredComponent) {
@@ -125,36 +116,31 @@ function progressOf(
 
 function groupView(row: GroupRow): RolloutGroupView {
   return {
-    id: row.id,
-    chain_profile_id: row.chain_profile_id,
-    node_type: row.node_type,
-    status: row.status,
+    ...shownColumns(rolloutGroupSchema, row),
     status_reason: storedReason(row.status_reason, row.status_reason_params),
-    status_changed_at: timestamp(row.status_changed_at),
-    direction: row.direction,
-    failure_policy: row.failure_policy,
     component_order: storedComponents(row.component_order).map(componentView),
     desired_versions: row.desired_versions as Record<string, string>,
-    strategy: row.strategy,
-    gate_timeout_ms: row.gate_timeout_ms,
-    host_by_host: row.host_by_host,
-    stage: row.stage,
-    deadline: timestampOrNull(row.deadline),
-    waiting: waiting(row.last_decision),
-    created_by: row.created_by,
-    created_at: timestamp(row.created_at),
-    started_at: timestampOrNull(row.started_at),
-    ended_at: timestampOrNull(row.ended_at),
+    waiting: waitingView(row.last_decision),
   };
 }
 
-/** `rollout_groups.last_decision` as `group-progress` writes it. */
-function waiting(column: unknown): RolloutGroupView['waiting'] {
-  const decision = column as {
-    kind: NonNullable<RolloutGroupView['waiting']>['kind'];
-    until?: string | null;
-    reasons?: unknown;
-  } | null;
-  if (decision === null) return null;
-  return { kind: decision.kind, until: decision.until ?? null, reasons: storedReasons(decision.reasons) };
+/** How far a component is staged, and what keeps its nodes from starting. */
+async function componentReadiness(db: Db, rollout: RolloutRow | undefined): Promise<ComponentReadiness> {
+  if (rollout === undefined || isEndedRollout(rollout.status)) return { staging: null, blocked_by: [] };
+  const decision = rollout.last_decision as { readonly reasons?: unknown } | null;
+  return {
+    staging: rollout.stage && rollout.direction === 'upgrade' ? await countStaged(db, rollout.id) : null,
+    blocked_by: storedReasons(decision?.reasons).filter(
+      ({ code }) => isWaitingReason(code) && (holdsSomeNodes(code) || OF_CANARIES.includes(code)),
+    ),
+  };
+}
+
+async function countStaged(db: Db, rolloutId: string): Promise<ComponentProgress['staging']> {
+  const { rows } = await sql<NonNullable<ComponentProgress['staging']>>`
+    select count(*)::int as nodes,
+           (count(*) filter (where stage_state in ('staged', 'armed', 'activated')))::int as staged,
+           (count(*) filter (where stage_state = 'not_ready'))::int as not_ready
+      from rollout_nodes where rollout_id = ${rolloutId} and status = 'pending' having count(*) > 0`.execute(db);
+  return rows[0] ?? null;
 }

@@ -15,19 +15,18 @@ import {
   skipComponentSchema,
 } from '@hoodcloud/contracts/http/rollout-groups';
 import { controlRequestSchema } from '@hoodcloud/contracts/http/rollout-requests';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Database, Db } from '../db/database.ts';
+import type { FastifyInstance, FastifyReply } from 'fastify';
+import type { Database } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
 import { requireMatch } from '../http/etag.ts';
 import { conditionalMutationSchema, mutate, mutationSchema } from '../http/mutation.ts';
-import { notFound } from '../http/problem-error.ts';
 import { route } from '../http/route.ts';
 import { planRollback } from '../plans/rollback-plan.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
+import { controlEtag } from '../rollouts/read/control-etag.ts';
 import { createGroup, planGroup } from './create-group.ts';
 import { GROUP_CONTROL_DESCRIPTIONS } from './group-control-descriptions.ts';
-import { groupEtag } from './group-etag.ts';
-import { findGroup, findGroupStatus, groupExists, listGroups } from './group-read-model.ts';
+import { findGroupStatus, groupById, listGroups, requireGroup } from './group-read-model.ts';
 import { lockGroup } from './group-row.ts';
 import { type GroupControlCall, requestGroupControl } from './request-group-control.ts';
 
@@ -36,22 +35,12 @@ export interface GroupRouteParts {
   readonly sources: RolloutSources;
 }
 
-const tags = ['rollout-groups'];
-
 /** Controls of a group by their last path segment (spec "Rollout Group Endpoints"). `skip` has a different body. */
 const CONTROLS = ['stage', 'start', 'pause', 'resume', 'cancel', 'rollback'] as const;
 
 /** Every endpoint of a group. */
-export function groupRoutes(parts: GroupRouteParts): (api: FastifyInstance) => void {
-  return (api) => {
-    addCreation(api, parts);
-    addReads(api, parts);
-    addRollbackPlan(api, parts);
-    addControls(api, parts);
-  };
-}
-
-function addCreation(api: FastifyInstance, { db, sources }: GroupRouteParts): void {
+export function groupRoutes(api: FastifyInstance, parts: GroupRouteParts): void {
+  const { db, sources } = parts;
   route(api, 'POST', '/rollout-groups', {
     scope: 'admin',
     operationId: 'createRolloutGroup',
@@ -60,29 +49,21 @@ function addCreation(api: FastifyInstance, { db, sources }: GroupRouteParts): vo
       'Creates a pending group that upgrades several binaries of a chain, one after the other. Manifests ' +
       'and templates are read now, so later changes to them do not affect the group. A chain can have only ' +
       'one active rollout or group. With `dry_run`, returns the plan (200) and creates nothing.',
-    tags,
     ...mutationSchema,
     body: createRolloutGroupSchema,
     response: { 200: rolloutGroupPlanSchema, 201: rolloutGroupDetailSchema },
     handler: async (request, reply) => {
       if (request.query.dry_run) return planGroup(db, sources, request.body);
-      return mutate(db, {
-        request,
-        reply,
-        status: 201,
-        work: async (tx) => groupById(tx, await createGroup(tx, sources, request.body, actorOf(request))),
-      });
+      return mutate(db, reply, 201, async (tx) =>
+        groupById(tx, await createGroup(tx, sources, request.body, actorOf(request))),
+      );
     },
   });
-}
-
-function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
   route(api, 'GET', '/rollout-groups', {
     scope: 'read',
     operationId: 'listRolloutGroups',
     summary: 'List rollout groups',
     description: 'Returns one page of rollout groups, newest first.',
-    tags,
     querystring: rolloutGroupListQuerySchema,
     response: { 200: rolloutGroupPageSchema },
     handler: ({ query }) => listGroups(db, query),
@@ -95,12 +76,11 @@ function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
       'Returns the group with the rollouts of the components that have started, the reasons it is waiting ' +
       'and the actions that are currently allowed. Send the ETag as If-Match with an action to have it ' +
       'rejected if the status changed or someone else acted in the meantime.',
-    tags,
     params: idParamsSchema,
     response: { 200: rolloutGroupDetailSchema },
     handler: async ({ params }, reply) => {
       const group = await groupById(db, params.id);
-      reply.header('etag', await groupEtag(db, params.id));
+      reply.header('etag', await controlEtag(db, 'rollout_groups', params.id));
       return group;
     },
   });
@@ -111,18 +91,10 @@ function addReads(api: FastifyInstance, { db }: GroupRouteParts): void {
     description:
       'Returns the status of the group and the node counts of every component, including components that ' +
       'have not started.',
-    tags,
     params: idParamsSchema,
     response: { 200: rolloutGroupStatusSchema },
-    handler: async ({ params }) => {
-      const status = await findGroupStatus(db, params.id);
-      if (!status) throw notFound('rollout_group', params.id);
-      return status;
-    },
+    handler: ({ params }) => findGroupStatus(db, params.id),
   });
-}
-
-function addRollbackPlan(api: FastifyInstance, { db, sources }: GroupRouteParts): void {
   route(api, 'GET', '/rollout-groups/:id/rollback-plan', {
     scope: 'read',
     operationId: 'planGroupRollback',
@@ -130,24 +102,15 @@ function addRollbackPlan(api: FastifyInstance, { db, sources }: GroupRouteParts)
     description:
       'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
       'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
-    tags,
     params: idParamsSchema,
     querystring: rollbackPlanQuerySchema,
     response: { 200: rollbackPlanSchema },
     handler: async ({ params, query }) => {
-      if (!(await groupExists(db, params.id))) throw notFound('rollout_group', params.id);
+      await requireGroup(db, params.id);
       return planRollback(db, sources.targets.chains, { group_id: params.id }, query.keep_data);
     },
   });
-}
-
-function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
-  const answers = {
-    tags,
-    params: idParamsSchema,
-    ...conditionalMutationSchema,
-    response: { 200: rolloutGroupDetailSchema },
-  };
+  const answers = { params: idParamsSchema, ...conditionalMutationSchema, response: { 200: rolloutGroupDetailSchema } };
   for (const kind of CONTROLS) {
     route(api, 'POST', `/rollout-groups/:id/${kind}`, {
       scope: 'operate',
@@ -155,13 +118,8 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
       ...GROUP_CONTROL_DESCRIPTIONS[kind],
       body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
       ...answers,
-      handler: (request, reply) =>
-        order(parts, request, reply, {
-          groupId: request.params.id,
-          kind,
-          reason: request.body.reason,
-          terms: request.body,
-        }),
+      handler: ({ params, body }, reply) =>
+        order(parts, reply, { groupId: params.id, kind, reason: body.reason, terms: body }),
     });
   }
   route(api, 'POST', '/rollout-groups/:id/skip', {
@@ -170,12 +128,12 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
     ...GROUP_CONTROL_DESCRIPTIONS.skip,
     body: skipComponentSchema,
     ...answers,
-    handler: (request, reply) =>
-      order(parts, request, reply, {
-        groupId: request.params.id,
+    handler: ({ params, body }, reply) =>
+      order(parts, reply, {
+        groupId: params.id,
         kind: 'skip',
-        componentIndex: request.body.component_index,
-        reason: request.body.reason,
+        componentIndex: body.component_index,
+        reason: body.reason,
       }),
   });
 }
@@ -183,27 +141,16 @@ function addControls(api: FastifyInstance, parts: GroupRouteParts): void {
 /** Applies a control and returns the updated group. */
 async function order(
   { db, sources }: GroupRouteParts,
-  request: FastifyRequest,
+
   reply: FastifyReply,
   what: Omit<GroupControlCall, 'actor'>,
 ): Promise<RolloutGroupDetail> {
-  if (!(await groupExists(db, what.groupId))) throw notFound('rollout_group', what.groupId);
-  return mutate(db, {
-    request,
-    reply,
-    status: 200,
-    work: async (tx) => {
-      await lockGroup(tx, what.groupId);
-      requireMatch(request, await groupEtag(tx, what.groupId));
-      await requestGroupControl(tx, sources.targets, { ...what, actor: actorOf(request) });
-      reply.header('etag', await groupEtag(tx, what.groupId));
-      return groupById(tx, what.groupId);
-    },
+  await requireGroup(db, what.groupId);
+  return mutate(db, reply, 200, async (tx) => {
+    await lockGroup(tx, what.groupId);
+    requireMatch(reply.request, await controlEtag(tx, 'rollout_groups', what.groupId));
+    await requestGroupControl(tx, sources.targets, { ...what, actor: actorOf(reply.request) });
+    reply.header('etag', await controlEtag(tx, 'rollout_groups', what.groupId));
+    return groupById(tx, what.groupId);
   });
-}
-
-async function groupById(db: Db, id: string): Promise<RolloutGroupDetail> {
-  const group = await findGroup(db, id);
-  if (!group) throw notFound('rollout_group', id);
-  return group;
 }

@@ -4,20 +4,10 @@ import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { ROLLOUT_GROUP_TRANSITIONS, type RolloutGroupStatus } from '@hoodcloud/domain/state/rollout-group-status';
 import { assertTransition } from '@hoodcloud/domain/state/transition';
 import { sql } from 'kysely';
-import type { Db } from '../db/database.ts';
-import { json } from '../db/json.ts';
+import { type Db, json } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { releaseChain, takeChain } from '../rollouts/store/chain-owner.ts';
 import type { GroupRow } from './group-row.ts';
-
-const EVENT_OF: Readonly<Record<Exclude<RolloutGroupStatus, 'pending' | 'running'>, EventKind>> = {
-  paused: 'group_paused',
-  completed: 'group_completed',
-  partial: 'group_partial',
-  failed: 'group_failed',
-  canceled: 'group_canceled',
-  rolled_back: 'group_rolled_back',
-};
 
 /**
  * The only writer of `rollout_groups.status`: validates the transition, maintains `active_chains` and appends the
@@ -93,7 +83,7 @@ async function keepChainOwner(db: Db, group: GroupRow, to: RolloutGroupStatus): 
 function eventOf(to: RolloutGroupStatus, began: boolean): EventKind {
   if (to === 'running') return began ? 'group_started' : 'group_resumed';
   if (to === 'pending') throw new Error('no group becomes pending');
-  return EVENT_OF[to];
+  return `group_${to}`;
 }
 
 async function report(

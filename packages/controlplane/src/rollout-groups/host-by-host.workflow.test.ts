@@ -5,7 +5,7 @@ import { type LabCommand, RolloutLab, type ScriptedAnswer } from '@hoodcloud/tes
 import { checksumOf, insertPolicy } from '@hoodcloud/testkit/rows';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { json } from '../db/json.ts';
+import { json } from '../db/database.ts';
 import { startNodeUpgrade } from '../temporal/temporal-outbox.ts';
 import { nodeWorkflowId } from '../workflows/workflow-ids.ts';
 import { findGroupStatus } from './group-read-model.ts';

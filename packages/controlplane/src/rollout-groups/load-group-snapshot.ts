@@ -11,15 +11,13 @@ import { type EffectiveControls, effectiveControls } from '@hoodcloud/domain/sta
 import type { RolloutGroupControl } from '@hoodcloud/domain/state/rollout-group-control';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../db/database.ts';
-import { storedReason } from '../http/reason-view.ts';
+import { storedReason } from '../http/views.ts';
 import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadNodeFacts } from '../rollouts/snapshot/load-node-facts.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { newerRolloutOf } from '../rollouts/store/newer-rollouts.ts';
-import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
-import { isLeader } from '../rollouts/store/rollout-row.ts';
-import type { GroupRow } from './group-row.ts';
-import { storedComponents } from './stored-component.ts';
+import { isLeader, type RolloutRow } from '../rollouts/store/rollout-row.ts';
+import { type GroupRow, storedComponents } from './group-row.ts';
 
 /**
  * Loads the input of `decideGroup` and `groupControlVerdict`. If the decision is written in a transaction, load the

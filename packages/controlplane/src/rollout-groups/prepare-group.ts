@@ -3,8 +3,7 @@ import { checkGroupRules } from '@hoodcloud/domain/rollout/validation/group-rule
 import type { Db } from '../db/database.ts';
 import { type PreparedRollout, prepareRollout, type RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { type ChainOwner, ownerOf } from '../rollouts/store/chain-owner.ts';
-import type { CompleteGroupRequest } from './complete-request.ts';
-import { type ComponentRequest, componentRequest } from './component-request.ts';
+import { type CompleteGroupRequest, type ComponentRequest, componentRequest } from './complete-request.ts';
 import { hostByHostProblems, hostsOf, onHosts } from './prepare-hosts.ts';
 
 export interface PreparedComponent {

@@ -4,7 +4,7 @@ import { hostEligibility, needsNoChange } from '@hoodcloud/domain/node/eligibili
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
-import type { ComponentRequest } from './component-request.ts';
+import type { ComponentRequest } from './complete-request.ts';
 
 /** What keeps a component from changing host by host. */
 export function hostByHostProblems(

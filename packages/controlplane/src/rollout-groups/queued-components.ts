@@ -12,9 +12,8 @@ import { isFollower } from '../rollouts/store/rollout-row.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { resolveTargetsIn } from '../rollouts/targets/resolve-targets.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
-import type { GroupRow } from './group-row.ts';
+import { type GroupRow, storedComponents } from './group-row.ts';
 import { componentRollouts } from './load-group-snapshot.ts';
-import { storedComponents } from './stored-component.ts';
 
 /** Creates a pending rollout for each component that has none, ahead of its turn. The staging loop does the rest. */
 export async function queueComponents(tx: Db, sources: TargetSources, group: GroupRow): Promise<void> {

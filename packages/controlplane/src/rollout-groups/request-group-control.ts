@@ -2,19 +2,19 @@ import type { RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
 import { groupControlVerdict, skippableComponent } from '@hoodcloud/domain/group/group-control-verdict';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { RolloutGroupControlKind } from '@hoodcloud/domain/state/rollout-group-control';
-import type { Db } from '../db/database.ts';
-import { databaseNow } from '../db/database-clock.ts';
+import { type Db, databaseNow } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { acceptRollbackRisk } from '../rollouts/control/rollback-nodes.ts';
+import { targetSpecOf } from '../rollouts/create/survey-fleet.ts';
+import { ControlRefusedError } from '../rollouts/store/rollout-errors.ts';
 import { lockRollout } from '../rollouts/store/rollout-row.ts';
-import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
+import { refuseWithoutTargets, type TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { type GroupSignal, wakeGroup } from '../temporal/temporal-outbox.ts';
-import { GroupControlRefusedError } from './group-errors.ts';
-import { type GroupRow, lockGroup } from './group-row.ts';
+import type { SignalledGroupControl } from '../workflows/activity-types.ts';
+import { type GroupRow, lockGroup, storedComponents } from './group-row.ts';
 import { transitionGroup, turnGroupRound } from './group-transition.ts';
 import { componentRollouts, loadGroupSnapshot } from './load-group-snapshot.ts';
 import { queueComponents } from './queued-components.ts';
-import { refuseGroupWithoutTargets } from './start-group.ts';
 
 export interface GroupControlCall {
   readonly groupId: string;
@@ -41,7 +41,7 @@ const SIGNALS: Readonly<Record<RolloutGroupControlKind, GroupSignal>> = {
 /**
  * Validates an operator's control against the current rows, stores it, applies its immediate effects and queues the
  * Temporal signal, all in the caller's transaction.
- * @throws GroupControlRefusedError when it is not allowed now; NoEligibleNodesError for a start or stage without eligible nodes;
+ * @throws ControlRefusedError when it is not allowed now; FieldsError for a start or stage without eligible nodes;
  * RolloutActiveError for a rollback of a finished group whose chain has another owner
  */
 export async function requestGroupControl(tx: Db, sources: TargetSources, order: GroupControlCall): Promise<void> {
@@ -49,7 +49,7 @@ export async function requestGroupControl(tx: Db, sources: TargetSources, order:
   const now = await databaseNow(tx);
   const snapshot = await loadGroupSnapshot(tx, group, now);
   const verdict = groupControlVerdict(order.kind, snapshot, order.componentIndex ?? null);
-  if (!verdict.legal) throw new GroupControlRefusedError(order.kind, verdict);
+  if (!verdict.legal) throw new ControlRefusedError(order.kind, verdict);
   if (order.kind === 'start' || order.kind === 'stage') {
     await refuseGroupWithoutTargets(tx, sources, group, now);
     if (group.stage || group.host_by_host) await queueComponents(tx, sources, group);
@@ -66,15 +66,9 @@ export async function requestGroupControl(tx: Db, sources: TargetSources, order:
 }
 
 /** A control to store. `id` is set when it came from a signal sent directly to the workflow. */
-export interface StoredGroupControl {
+export interface StoredGroupControl extends Omit<GroupControlCall, 'componentIndex'> {
   readonly id?: string;
-  readonly groupId: string;
-  readonly kind: RolloutGroupControlKind;
   readonly componentIndex: number | null;
-  readonly actor: string;
-  readonly reason?: string | undefined;
-  /** For `rollback`. */
-  readonly terms?: RollbackRequest;
 }
 
 /** Stores a control with its event. @returns false when the id is stored already */
@@ -125,4 +119,47 @@ export async function applyAtOnce(
     return turnGroupRound(tx, group, why, actor);
   }
   return group;
+}
+
+/**
+ * Rejects a start if the first component has no eligible node. Later components are evaluated when their turn comes,
+ * because they may depend on the earlier ones, unless the group goes host by host.
+ * @throws FieldsError with each node's reason
+ */
+async function refuseGroupWithoutTargets(db: Db, sources: TargetSources, group: GroupRow, now: number): Promise<void> {
+  const [first, ...later] = storedComponents(group.component_order);
+  if (!first) throw new Error(`group ${group.id} has no component`);
+  const followers = group.host_by_host ? later.map(({ draft }) => targetSpecOf(draft, group.id)) : [];
+  await refuseWithoutTargets(db, sources, { ...targetSpecOf(first.draft, group.id), followers }, now);
+}
+
+const ACTOR = 'signal:temporal';
+
+/**
+ * Stores control signals that were sent directly to the group's workflow, so that they apply like any other control.
+ * The id is assigned when the signal arrives, so a retried activity stores no duplicates. A signal that is not allowed
+ * now is dropped, since there is no caller to return 409 to.
+ * @returns the updated group
+ */
+export async function storeSignalledGroupControls(
+  db: Db,
+  group: GroupRow,
+  controls: readonly SignalledGroupControl[],
+  now: number,
+): Promise<GroupRow> {
+  let row = group;
+  for (const { id, kind } of controls) {
+    const snapshot = await loadGroupSnapshot(db, row, now);
+    if (!groupControlVerdict(kind, snapshot).legal) continue;
+    const control = {
+      id,
+      groupId: group.id,
+      kind,
+      componentIndex: kind === 'skip' ? skippableComponent(snapshot) : null,
+      actor: ACTOR,
+      reason: 'sent directly to the Temporal workflow',
+    };
+    if (await storeGroupControl(db, control)) row = await applyAtOnce(db, control, row);
+  }
+  return row;
 }

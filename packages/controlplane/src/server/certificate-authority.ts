@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import * as x509 from '@peculiar/x509';
-import { DataDirectoryError, replaceFile } from '../dev/data-directory.ts';
+import { DataDirectoryError, replaceFile } from '../embedded/data-directory.ts';
 
 const DAY_MS = 86_400_000;
 /** Hosts pin the CA, so replacing it means running the join line on every host again. */
@@ -131,7 +131,7 @@ function isKey(file: string): boolean {
   try {
     return createPrivateKey(readFileSync(file)).asymmetricKeyDetails?.namedCurve === 'prime256v1';
   } catch {
-    return false;
+    return false; // missing or damaged
   }
 }
 

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readState, replaceFile } from '../dev/data-directory.ts';
+import { readState, replaceFile } from '../embedded/data-directory.ts';
 import type { Logger } from '../feature/feature.ts';
 import { hostAndPort } from '../telemetry/status-server.ts';
 import { certificateFiles, ensureCertificate } from './certificate-authority.ts';

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { credentialsPath } from '@hoodcloud/contracts/files/credentials-path';
-import { type LocalState, replaceFile, tryLock } from '../dev/data-directory.ts';
+import { type LocalState, replaceFile, tryLock } from '../embedded/data-directory.ts';
 
 interface Login {
   readonly url?: string;

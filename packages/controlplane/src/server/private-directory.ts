@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { postgresFolder, temporalFolder } from '../dev/data-directory.ts';
+import { postgresFolder, temporalFolder } from '../embedded/data-directory.ts';
 
 /**
  * Creates a data directory and closes its stores to other users. An existing directory is not closed itself, because

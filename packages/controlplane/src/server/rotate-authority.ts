@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdtempSync, readFileSync, renameSync } from 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openPool } from '../db/database.ts';
-import { DataDirectoryError, type LocalState } from '../dev/data-directory.ts';
+import { DataDirectoryError, type LocalState } from '../embedded/data-directory.ts';
 import { certificateFiles, ensureCertificate } from './certificate-authority.ts';
 import { ADVERTISED_NAMES, advertisedNames } from './gateway-identity.ts';
 import { machineNames } from './host-names.ts';

@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { tryLock } from '../dev/data-directory.ts';
+import { tryLock } from '../embedded/data-directory.ts';
 import { defaultRouteInterfaces } from './host-names.ts';
 import { logInLocally } from './local-login.ts';
 import { makeDataDirectory } from './private-directory.ts';

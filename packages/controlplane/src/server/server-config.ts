@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { type Config, ConfigError, readConfig, readDevConfig } from '../config/config.ts';
 import { CONFIG_FILE_VARIABLE, settingsFrom } from '../config/config-sources.ts';
-import { DataDirectoryError, dataDirOf, postgresFolder } from '../dev/data-directory.ts';
+import { DataDirectoryError, dataDirOf, postgresFolder } from '../embedded/data-directory.ts';
 import { isHostName } from './host-names.ts';
 
 export const SETTINGS_FILE = 'settings.yaml';

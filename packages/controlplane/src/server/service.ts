@@ -4,8 +4,10 @@ import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import type { CreatedEnrollmentToken, CreateEnrollmentTokenInput } from '@hoodcloud/contracts/http/enrollment';
 import { SETTINGS } from '../config/config-schema.ts';
-import { inUse, type LocalState, readState, replaceFile, tryLock } from '../dev/data-directory.ts';
+import { inUse, type LocalState, readState, replaceFile, tryLock } from '../embedded/data-directory.ts';
 import { makeDataDirectory } from './private-directory.ts';
 import type { ServerConfig, ServerFlags } from './server-config.ts';
 import { serverUnit, UNIT_NAME } from './systemd-unit.ts';
@@ -130,5 +132,28 @@ async function systemctl(...words: string[]): Promise<string> {
   } catch (cause) {
     const { stderr, message } = cause as Error & { stderr?: string };
     throw new ServiceError(`systemctl ${args.join(' ')} failed: ${stderr?.trim() || message}`, { cause });
+  }
+}
+
+const TIMEOUT_MS = 60_000;
+
+/**
+ * Asks the running server for the line that `hoodctl join-command --uses HOSTS` prints.
+ * @throws ServiceError
+ */
+export async function createJoinLine(url: string, apiKey: string, hosts: number): Promise<string> {
+  const request: CreateEnrollmentTokenInput = { max_uses: hosts };
+  try {
+    const response = await fetch(`${url}${PATHS.enrollmentTokens}`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${apiKey}`, 'content-type': 'application/json' },
+      body: JSON.stringify(request),
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    });
+    if (!response.ok) throw new Error(`HTTP ${response.status}`);
+    return ((await response.json()) as CreatedEnrollmentToken).command;
+  } catch (cause) {
+    const problem = `The service is running, but gave no join line (${(cause as Error).message}).`;
+    throw new ServiceError(`${problem} Run: hoodctl join-command --uses ${hosts}`, { cause });
   }
 }

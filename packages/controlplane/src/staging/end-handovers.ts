@@ -4,13 +4,13 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import { ACTIVE_ROLLOUT_STATUSES, isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Database, Db } from '../db/database.ts';
-import type { NodeStepSources } from '../rollouts/attempt/write-commands.ts';
 import { loadPace } from '../rollouts/claim/claim-chain.ts';
 import { requestForGroup } from '../rollouts/control/request-control.ts';
 import { loadOtherRows } from '../rollouts/snapshot/load-other-rows.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { skipNodes } from '../rollouts/store/rollout-node-transition.ts';
 import { lockRollout, type RolloutRow } from '../rollouts/store/rollout-row.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 
 export const HANDOVER_ACTOR = 'system:fork';
 
@@ -18,7 +18,7 @@ export const HANDOVER_ACTOR = 'system:fork';
  * On the chains where a rollout has yielded, cancels the rollouts that are in its way or have been replaced. The end of
  * a chain's owner gives the chain to the newest rollout that has yielded it.
  */
-export async function endHandovers(db: Database, sources: NodeStepSources): Promise<void> {
+export async function endHandovers(db: Database, sources: TargetSources): Promise<void> {
   const active = db.selectFrom('rollouts').where('status', 'in', ACTIVE_ROLLOUT_STATUSES);
   const rollouts = await active
     .selectAll()

@@ -8,12 +8,12 @@ import type { Database, Db } from '../db/database.ts';
 import { PLAIN_PAYLOADS } from '../db/payload-cipher.ts';
 import { isOnline } from '../nodes/liveness.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
-import type { NodeStepSources } from '../rollouts/attempt/write-commands.ts';
 import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
 import { selectArtifactKind, targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
 import { type RolloutNodeRow, type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { STAGED_AT_ONCE } from './send-stage-commands.ts';
 
 /**
@@ -21,7 +21,7 @@ import { STAGED_AT_ONCE } from './send-stage-commands.ts';
  * asked once and its answer changes nothing: if the prefetch fails, the node's upgrade downloads as usual.
  * @returns how many commands were sent
  */
-export async function prefetchNextBatches(db: Database, sources: NodeStepSources, now: Date): Promise<number> {
+export async function prefetchNextBatches(db: Database, sources: TargetSources, now: Date): Promise<number> {
   let sent = 0;
   for (const { id, batch } of await nextBatches(db)) {
     const nodes = await nodesToAsk(db, id, batch, now);
@@ -81,12 +81,7 @@ async function nodesToAsk(db: Db, rolloutId: string, batch: number, now: Date): 
   return unasked.filter(({ node_id }) => !holds.has(node_id)).slice(0, room);
 }
 
-async function send(
-  tx: Db,
-  sources: NodeStepSources,
-  rollout: RolloutRow,
-  nodes: readonly NextNode[],
-): Promise<number> {
+async function send(tx: Db, sources: TargetSources, rollout: RolloutRow, nodes: readonly NextNode[]): Promise<number> {
   const settings = await loadCommandSettings(sources.chains, rollout);
   const commands = nodes.flatMap((node) => {
     const target_artifact = artifactFor(targetArtifacts(rollout), node);

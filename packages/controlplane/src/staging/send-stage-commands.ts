@@ -19,9 +19,8 @@ import type { Database, Db } from '../db/database.ts';
 import { PLAIN_PAYLOADS } from '../db/payload-cipher.ts';
 import type { Logger } from '../feature/feature.ts';
 import { isOnline } from '../nodes/liveness.ts';
-import { lastWrittenChecksums, type NodeStepSources } from '../rollouts/attempt/write-commands.ts';
-import { planNameOf } from '../rollouts/release/plan-name.ts';
-import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
+import { lastWrittenChecksums } from '../rollouts/attempt/write-commands.ts';
+import { planNameOf, releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
 import { selectArtifactKind, targetArtifacts } from '../rollouts/release/target-artifacts.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
@@ -31,6 +30,7 @@ import { isTrustedRelease } from '../rollouts/snapshot/trusted-release.ts';
 import { type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
 import { noteStageCommand, writeStageResult } from '../rollouts/store/staging-state.ts';
 import { followPatches } from '../rollouts/store/target-rows.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { type ArmingGates, loadArmingGates, restartGoal } from './arming-gates.ts';
 import { handOverNode, type StagedNode } from './hand-over-node.ts';
 
@@ -41,12 +41,7 @@ export const STAGED_AT_ONCE = 20;
  * Sends the stage and unstage commands that are due.
  * @returns how many were sent
  */
-export async function sendStageCommands(
-  db: Database,
-  sources: NodeStepSources,
-  log: Logger,
-  now: Date,
-): Promise<number> {
+export async function sendStageCommands(db: Database, sources: TargetSources, log: Logger, now: Date): Promise<number> {
   let reported = 0;
   for (const rolloutId of await rolloutsToStage(db)) {
     reported += await db.transaction().execute((tx) => sendForRollout(tx, sources, log, rolloutId, now));
@@ -73,7 +68,7 @@ async function rolloutsToStage(db: Db): Promise<string[]> {
 
 async function sendForRollout(
   tx: Db,
-  sources: NodeStepSources,
+  sources: TargetSources,
   log: Logger,
   rolloutId: string,
   now: Date,
@@ -185,7 +180,7 @@ interface StageTarget {
   readonly goal: StageGoal;
 }
 
-async function sendStageCommand(tx: Db, sources: NodeStepSources, { rollout, node, goal }: StageTarget): Promise<void> {
+async function sendStageCommand(tx: Db, sources: TargetSources, { rollout, node, goal }: StageTarget): Promise<void> {
   const operation = goal === 'unstaged' ? 'UNSTAGE' : 'STAGE';
   const attempt = attemptId(rollout.id, node.node_id, node.attempt_count + 1);
   const settings = await loadCommandSettings(sources.chains, rollout);
@@ -218,7 +213,7 @@ async function sendStageCommand(tx: Db, sources: NodeStepSources, { rollout, nod
 }
 
 /** The condition, observable on the host, on which the agent swaps the binary itself. */
-async function activationOf({ chains }: NodeStepSources, rollout: RolloutRow) {
+async function activationOf({ chains }: TargetSources, rollout: RolloutRow) {
   return {
     height: BigInt(rollout.start_at_height ?? 0),
     lapseAfterSeconds: ARMED_FOR_MS / 1000,

@@ -1,23 +1,19 @@
 import type { Database } from '../db/database.ts';
 import type { Logger, Reconciler } from '../feature/feature.ts';
-import type { NodeStepSources } from '../rollouts/attempt/write-commands.ts';
+import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { endHandovers } from './end-handovers.ts';
 import { prefetchNextBatches } from './prefetch-next-batch.ts';
 import { sendStageCommands } from './send-stage-commands.ts';
 import { takeStagingResults } from './staging-results.ts';
 
-const INTERVAL_MS = 1_000;
-
 /**
  * Stages nodes, unstages them when their rollout no longer needs it, and sends prefetches. All state is in the
  * database, so work interrupted by a crash is finished on the next run. No workflow waits for this loop.
  */
-export function stagingLoop(db: Database, sources: NodeStepSources, log: Logger): Reconciler {
+export function stagingLoop(db: Database, sources: TargetSources, log: Logger): Reconciler {
   return {
     name: 'staging',
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
+    intervalMs: 1_000,
     run: async (now) => {
       await takeStagingResults(db);
       await sendStageCommands(db, sources, log, now);

@@ -19,50 +19,44 @@ import type { ChainFiles } from '../manifests/chain-files.ts';
 import { requireStorable } from './file-store.ts';
 import { listUploads, type NewUpload, receiveUpload, removeUpload } from './uploads.ts';
 
-const tags = ['uploads'];
 /** An upload that sends nothing for this long is dropped. */
 const SILENCE_MS = 60_000;
 
 /** Routes for the files that operators upload. Only agents can download them. */
-export function uploadRoutes(db: Database, chains: ChainFiles): (api: FastifyInstance) => void {
-  return (api) => {
-    void api.register(async (scope) => putRoute(scope, db, chains));
-    route(api, 'GET', '/uploads', {
-      scope: 'read',
-      operationId: 'listUploads',
-      summary: 'List uploaded files',
-      description: 'Returns every uploaded file, with what still needs it.',
-      tags,
-      response: { 200: uploadListSchema },
-      handler: async () => ({ items: await listUploads(db) }),
-    });
-    route(api, 'GET', '/uploads/:sha256', {
-      scope: 'read',
-      operationId: 'getUpload',
-      summary: 'Get an uploaded file’s details',
-      description: 'Shows whether the control plane has a file, and what still needs it.',
-      tags,
-      params: uploadParamsSchema,
-      response: { 200: uploadSchema },
-      handler: ({ params }) => requireUpload(db, params.sha256),
-    });
-    route(api, 'DELETE', '/uploads/:sha256', {
-      scope: 'admin',
-      operationId: 'deleteUpload',
-      summary: 'Delete an uploaded file',
-      description: 'Deletes a file before it expires. Fails with `upload_needed` while something needs it.',
-      tags,
-      params: uploadParamsSchema,
-      ...mutationSchema,
-      querystring: uploadQuerySchema,
-      response: { 200: uploadSchema },
-      handler: mutation(db, 200, async (tx, request) => {
-        const upload = await requireUpload(tx, request.params.sha256);
-        await removeUpload(tx, upload, { actor: actorOf(request), reason: request.query.reason ?? null });
-        return upload;
-      }),
-    });
-  };
+export function uploadRoutes(api: FastifyInstance, db: Database, chains: ChainFiles): void {
+  void api.register(async (scope) => putRoute(scope, db, chains));
+  route(api, 'GET', '/uploads', {
+    scope: 'read',
+    operationId: 'listUploads',
+    summary: 'List uploaded files',
+    description: 'Returns every uploaded file, with what still needs it.',
+    response: { 200: uploadListSchema },
+    handler: async () => ({ items: await listUploads(db) }),
+  });
+  route(api, 'GET', '/uploads/:sha256', {
+    scope: 'read',
+    operationId: 'getUpload',
+    summary: 'Get an uploaded file’s details',
+    description: 'Shows whether the control plane has a file, and what still needs it.',
+    params: uploadParamsSchema,
+    response: { 200: uploadSchema },
+    handler: ({ params }) => requireUpload(db, params.sha256),
+  });
+  route(api, 'DELETE', '/uploads/:sha256', {
+    scope: 'admin',
+    operationId: 'deleteUpload',
+    summary: 'Delete an uploaded file',
+    description: 'Deletes a file before it expires. Fails with `upload_needed` while something needs it.',
+    params: uploadParamsSchema,
+    ...mutationSchema,
+    querystring: uploadQuerySchema,
+    response: { 200: uploadSchema },
+    handler: mutation(db, 200, async (tx, request) => {
+      const upload = await requireUpload(tx, request.params.sha256);
+      await removeUpload(tx, upload, { actor: actorOf(request), reason: request.query.reason ?? null });
+      return upload;
+    }),
+  });
 }
 
 /** In a scope of its own, where a body of any type stays unread until the handler streams it. */
@@ -78,7 +72,7 @@ function putRoute(scope: FastifyInstance, db: Database, chains: ChainFiles): voi
       '`url` of the response into a manifest or an announcement; the upload alone installs nothing. The file is ' +
       `kept for ${KEEP_UPLOAD_DAYS} days, and then for as long as something needs it. An interrupted upload ` +
       'stores nothing, and any upload can be repeated.',
-    tags,
+    tags: ['uploads'],
     params: putUploadParamsSchema,
     ...mutationSchema,
     querystring: uploadQuerySchema,
@@ -90,9 +84,7 @@ function putRoute(scope: FastifyInstance, db: Database, chains: ChainFiles): voi
       const upload = { chain, checksum: `sha256:${sha256}`, name, ...audit };
       await requireAllowed(chains, upload);
       requireStorable(Number(request.headers['content-length'] ?? 0));
-      return receiveUpload(db, upload, bodyOf(request.raw), (work) =>
-        mutate(db, { request, reply, status: 200, work }),
-      );
+      return receiveUpload(db, upload, bodyOf(request.raw), (work) => mutate(db, reply, 200, work));
     },
   });
 }

@@ -1,12 +1,14 @@
+import { Readable } from 'node:stream';
 import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
-import { KEEP_UPLOAD_DAYS, type UploadAddress, uploadUrl } from '@hoodcloud/domain/release/stored-file';
+import { isUploadUrl, KEEP_UPLOAD_DAYS, type UploadAddress, uploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { appendEvent } from '../events/append-event.ts';
 import { chainSubject } from '../manifests/chain-subject.ts';
 import { NEEDED_BY } from './file-needs.ts';
-import { findUpload, inSeconds, WRITER_LEASE_SECONDS, writeContent } from './file-store.ts';
+import { findUpload, inSeconds, readContent, WRITER_LEASE_SECONDS, writeContent } from './file-store.ts';
+import { lookUpUpload } from './upload-problems.ts';
 
 interface Audit {
   readonly actor: string;
@@ -109,4 +111,16 @@ function record(
 ): Promise<void> {
   const data = { chain_profile_id, name, checksum, size_bytes, reason };
   return appendEvent(tx, { kind, ...chainSubject(chain_profile_id), actor, data });
+}
+
+/** A `fetch` that answers the URLs of uploads from the database, so that code which reads releases can read them too. */
+export function withUploads(db: Db, others: typeof fetch): typeof fetch {
+  return async (input, init) => {
+    if (!isUploadUrl(String(input))) return others(input, init);
+    const found = await lookUpUpload(db, String(input));
+    if (!('file' in found)) return new Response(null, { status: 404 });
+    const content = readContent(db, found.file.id, init?.signal ? { signal: init.signal } : {});
+    const body = Readable.toWeb(Readable.from(content, { objectMode: false })) as ReadableStream;
+    return new Response(body, { headers: { 'content-length': String(found.file.size_bytes) } });
+  };
 }

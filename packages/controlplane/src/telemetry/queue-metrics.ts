@@ -1,40 +1,24 @@
 import { sql } from 'kysely';
-import { Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
-
-const INTERVAL_MS = 10_000;
-/** An instance that has not collected for this long is assumed to have lost the leadership. */
-const LEAD_IS_OVER_MS = 6 * INTERVAL_MS;
+import { leaderGauges, metricsLoop } from './leader-metrics.ts';
 
 /** @param lead whether this process is the leader; a former leader stops exporting these metrics */
 export function queueInstruments(registry: Registry, lead: () => boolean = () => true) {
-  const registers = [registry];
-  function collect(this: Gauge): void {
-    if (!lead()) this.reset();
-  }
+  const gauge = leaderGauges(registry, lead);
   return {
-    waiting: new Gauge({
-      name: 'hoodcloud_queue_messages',
-      help: 'Messages waiting for delivery, by queue.',
-      labelNames: ['queue'],
-      registers,
-      collect,
-    }),
-    oldest: new Gauge({
-      name: 'hoodcloud_queue_oldest_seconds',
-      help: 'Age of the oldest waiting message, by queue; 0 when the queue is empty.',
-      labelNames: ['queue'],
-      registers,
-      collect,
-    }),
-    incidents: new Gauge({
-      name: 'hoodcloud_incidents_open',
-      help: 'Unresolved incidents, by category and severity.',
-      labelNames: ['category', 'severity'],
-      registers,
-      collect,
-    }),
+    waiting: gauge('hoodcloud_queue_messages', ['queue'], 'Messages waiting for delivery, by queue.'),
+    oldest: gauge(
+      'hoodcloud_queue_oldest_seconds',
+      ['queue'],
+      'Age of the oldest waiting message, by queue; 0 when the queue is empty.',
+    ),
+    incidents: gauge(
+      'hoodcloud_incidents_open',
+      ['category', 'severity'],
+      'Unresolved incidents, by category and severity.',
+    ),
   };
 }
 
@@ -43,28 +27,17 @@ export function queueInstruments(registry: Registry, lead: () => boolean = () =>
  * instances is correct.
  */
 export function queueMetrics(db: Database, registry: Registry): Reconciler {
-  // Created on the first run, because every role composes the features but only the reconciler may register these.
-  let instruments: ReturnType<typeof queueInstruments> | null = null;
-  let shownAt = 0;
-  return {
-    name: 'queue-metrics',
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
-    run: async () => {
-      instruments ??= queueInstruments(registry, () => Date.now() - shownAt < LEAD_IS_OVER_MS);
-      for (const { queue, waiting, oldest } of await queues(db)) {
-        instruments.waiting.set({ queue }, waiting);
-        instruments.oldest.set({ queue }, oldest);
-      }
-      instruments.incidents.reset();
-      for (const { category, severity, open } of await openIncidents(db)) {
-        instruments.incidents.set({ category, severity }, open);
-      }
-      shownAt = Date.now();
-      return 0;
-    },
-  };
+  return metricsLoop('queue-metrics', registry, queueInstruments, async (instruments) => {
+    for (const { queue, waiting, oldest } of await queues(db)) {
+      instruments.waiting.set({ queue }, waiting);
+      instruments.oldest.set({ queue }, oldest);
+    }
+    instruments.incidents.reset();
+    for (const { category, severity, open } of await openIncidents(db)) {
+      instruments.incidents.set({ category, severity }, open);
+    }
+    return 0;
+  });
 }
 
 interface QueueState {

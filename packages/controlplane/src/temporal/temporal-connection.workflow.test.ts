@@ -6,8 +6,7 @@ import { readConfig } from '../config/config.ts';
 import { TestAuthority } from '../testing/gateway/certificates.ts';
 import { type GrpcTlsProxy, startGrpcTlsProxy } from '../testing/network/grpc-tls-proxy.ts';
 import { openTemporalClient, type TemporalAddress } from './temporal-connection.ts';
-import { installTemporalRuntime } from './temporal-runtime.ts';
-import { startTemporalWorker } from './temporal-worker.ts';
+import { installTemporalRuntime, startTemporalWorker } from './temporal-worker.ts';
 
 const authority = new TestAuthority();
 let proxy: GrpcTlsProxy;

@@ -39,8 +39,6 @@ async function wakeRolloutAt(db: Db, rolloutId: string, signal: RolloutSignal, a
       workflow_type: 'RolloutWorkflow',
       workflow_id: rolloutWorkflowId(rolloutId),
       signal,
-      activity_id: null,
-      last_error: null,
       next_attempt_at: at,
     })
     .execute();
@@ -53,13 +51,7 @@ export type GroupSignal = GroupControlSignal | 'wake';
 export async function wakeGroup(db: Db, groupId: string, signal: GroupSignal = 'wake'): Promise<void> {
   await db
     .insertInto('engine_messages')
-    .values({
-      workflow_type: 'RolloutGroupWorkflow',
-      workflow_id: groupWorkflowId(groupId),
-      signal,
-      activity_id: null,
-      last_error: null,
-    })
+    .values({ workflow_type: 'RolloutGroupWorkflow', workflow_id: groupWorkflowId(groupId), signal })
     .execute();
 }
 
@@ -67,13 +59,7 @@ export async function wakeGroup(db: Db, groupId: string, signal: GroupSignal = '
 export async function startNodeUpgrade(db: Db, rolloutId: string, nodeId: string): Promise<void> {
   await db
     .insertInto('engine_messages')
-    .values({
-      workflow_type: 'UpgradeNodeWorkflow',
-      workflow_id: nodeWorkflowId(rolloutId, nodeId),
-      signal: 'wake',
-      activity_id: null,
-      last_error: null,
-    })
+    .values({ workflow_type: 'UpgradeNodeWorkflow', workflow_id: nodeWorkflowId(rolloutId, nodeId), signal: 'wake' })
     .execute();
 }
 
@@ -91,9 +77,7 @@ export async function completeActivities(
   const messages = activities.map(({ workflowId, activityId }) => ({
     workflow_type: 'UpgradeNodeWorkflow' as const,
     workflow_id: workflowId,
-    signal: null,
     activity_id: activityId,
-    last_error: null,
   }));
   await db.insertInto('engine_messages').values(messages).execute();
 }

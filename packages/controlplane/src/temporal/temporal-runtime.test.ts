@@ -1,6 +1,6 @@
 import { Runtime } from '@temporalio/worker';
 import { expect, it } from 'vitest';
-import { installTemporalRuntime } from './temporal-runtime.ts';
+import { installTemporalRuntime } from './temporal-worker.ts';
 
 it('the SDK does not stop the worker on any signal', async () => {
   const listeners = () => ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGUSR2'].map((signal) => process.listenerCount(signal));

@@ -21,8 +21,6 @@ export function temporalSweep(db: Database, times: SweepTimes = SWEEP_TIMES): Re
   return {
     name: 'engine-sweep',
     intervalMs: times.intervalMs,
-    wokenBy: null,
-    runs: 'leader',
     run: async () => {
       await sweep(db, times.silentMs);
       return 0; // the relay delivers the messages, so there is no need to rerun early

@@ -1,4 +1,12 @@
-import { NativeConnection, Worker } from '@temporalio/worker';
+import {
+  DefaultLogger,
+  type LogEntry,
+  makeTelemetryFilterString,
+  NativeConnection,
+  Runtime,
+  Worker,
+} from '@temporalio/worker';
+import type { Logger } from '../feature/feature.ts';
 import { connectionOptions, type TemporalAddress } from './temporal-connection.ts';
 import type { WorkflowBundle } from './workflow-bundle.ts';
 
@@ -70,4 +78,24 @@ export async function startTemporalWorker(options: TemporalWorkerOptions): Promi
     await connection.close();
     throw error;
   }
+}
+
+let current: Logger | null = null;
+
+/** Forwards the Temporal SDK's warnings and errors to the log. The SDK has one runtime per process, so the last log wins. */
+export function installTemporalRuntime(log: Logger): void {
+  const isInstalled = current !== null;
+  current = log;
+  if (isInstalled) return;
+  Runtime.install({
+    // The process handles shutdown itself. The SDK would also stop the worker on SIGQUIT and SIGUSR2 and leave the
+    // other roles running.
+    shutdownSignals: [],
+    logger: new DefaultLogger('WARN', ({ level, message, meta }: LogEntry) => {
+      if (level === 'ERROR') current?.error({ ...meta }, message);
+      else current?.warn({ ...meta }, message);
+    }),
+    // Forward the SDK core's logs too, instead of letting it write to standard error.
+    telemetryOptions: { logging: { filter: makeTelemetryFilterString({ core: 'WARN', other: 'ERROR' }), forward: {} } },
+  });
 }

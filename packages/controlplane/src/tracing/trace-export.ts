@@ -22,7 +22,6 @@ export function traceExport(db: Database, open: () => Promise<Pick<OtlpExporter,
     name: 'trace-export',
     intervalMs: 2000,
     wokenBy: EVENTS_PUBLISHED,
-    runs: 'leader',
     run: async () => {
       exporter ??= await open();
       try {

@@ -1,28 +1,16 @@
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
 import { FORK_GAPS } from '@hoodcloud/domain/timed-fork/node-standing';
-import { Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { Database } from '../db/database.ts';
 import type { Reconciler } from '../feature/feature.ts';
 import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { leaderGauges, metricsLoop } from '../telemetry/leader-metrics.ts';
 import { withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming, readUpgradeSources } from '../upcoming/read-upcoming.ts';
 
-const INTERVAL_MS = 10_000;
-/** A process that has not run the reconciler for this long is no longer the leader, and exports nothing. */
-const LEAD_IS_OVER_MS = 6 * INTERVAL_MS;
-
 /** Labels never name an upgrade: anyone can choose that name, and alerts repeat their labels in chats. */
 export function calendarInstruments(registry: Registry, lead: () => boolean = () => true) {
-  const gauge = (name: string, labelNames: string[], help: string): Gauge =>
-    new Gauge({
-      name,
-      help,
-      labelNames,
-      registers: [registry],
-      collect() {
-        if (!lead()) this.reset();
-      },
-    });
+  const gauge = leaderGauges(registry, lead);
   return {
     upgrades: gauge('hoodcloud_upcoming_upgrades', ['chain', 'state'], 'Upgrades that are neither done nor canceled.'),
     seconds: gauge(
@@ -51,26 +39,15 @@ type Instruments = ReturnType<typeof calendarInstruments>;
 
 /** Exports the calendar. It runs only on the leader, so that sums over instances are correct. */
 export function calendarMetrics(db: Database, chains: ChainLimits, registry: Registry): Reconciler {
-  // Created on the first run: features are composed once per role, and only one role may register the metrics.
-  let instruments: Instruments | null = null;
-  let shownAt = 0;
-  return {
-    name: 'calendar-metrics',
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
-    run: async (now) => {
-      instruments ??= calendarInstruments(registry, () => Date.now() - shownAt < LEAD_IS_OVER_MS);
-      const upgrades = await Promise.all((await readUpcoming(db)).map((one) => withLiveReadiness(db, chains, one)));
-      const sources = await readUpgradeSources(db);
-      for (const gauge of Object.values(instruments)) gauge.reset();
-      showUpgrades(instruments, upgrades, now);
-      showForks(instruments, upgrades);
-      showSources(instruments, sources);
-      shownAt = Date.now();
-      return 0;
-    },
-  };
+  return metricsLoop('calendar-metrics', registry, calendarInstruments, async (instruments, now) => {
+    const upgrades = await Promise.all((await readUpcoming(db)).map((one) => withLiveReadiness(db, chains, one)));
+    const sources = await readUpgradeSources(db);
+    for (const gauge of Object.values(instruments)) gauge.reset();
+    showUpgrades(instruments, upgrades, now);
+    showForks(instruments, upgrades);
+    showSources(instruments, sources);
+    return 0;
+  });
 }
 
 function showUpgrades(instruments: Instruments, soonestFirst: readonly UpcomingUpgradeView[], now: Date): void {

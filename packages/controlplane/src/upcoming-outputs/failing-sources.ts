@@ -33,8 +33,6 @@ function incidentOf({ chain_profile_id, source, binary_name, failing_since, erro
   return {
     category,
     severity: 'warning',
-    nodeId: null,
-    rolloutId: null,
     chain: chain_profile_id,
     dedupeKey: [category, chain_profile_id, source, binary_name, failing_since].join(':'),
     summary: `${chain_profile_id}: ${messageOf(why)} See hoodctl upcoming sources. Its error: ${oneLine(error ?? '')}`,

@@ -7,25 +7,23 @@ import { feedEntries } from './feed-entries.ts';
 import { renderICalendar } from './icalendar.ts';
 
 /** `GET /calendar.ics`. */
-export function feedRoutes(db: Database): (api: FastifyInstance) => void {
-  return (api) => {
-    route(api, 'GET', '/calendar.ics', {
-      scope: 'read',
-      operationId: 'getCalendarFeed',
-      summary: 'Get the calendar as an iCalendar feed',
-      description:
-        'Returns one event for each upgrade that has an estimated time or a deadline. Proposed upgrades are ' +
-        'tentative, and done or canceled ones stay for 30 days. Calendar applications cannot send headers, so ' +
-        'they authenticate with `key`.',
-      tags: ['upcoming'],
-      querystring: calendarFeedQuerySchema,
-      response: { 200: { content: { 'text/calendar': { schema: z.string() } } } },
-      options: { config: { takesCalendarKey: true } },
-      handler: async ({ query: { chain_profile_id: chain } }, reply) => {
-        const name = chain === undefined ? 'Chain upgrades' : `Upgrades of ${chain}`;
-        const file = await renderICalendar(name, await feedEntries(db, chain, new Date()));
-        return reply.type('text/calendar; charset=utf-8').header('cache-control', 'no-store').send(file);
-      },
-    });
-  };
+export function feedRoutes(api: FastifyInstance, db: Database): void {
+  route(api, 'GET', '/calendar.ics', {
+    scope: 'read',
+    operationId: 'getCalendarFeed',
+    summary: 'Get the calendar as an iCalendar feed',
+    description:
+      'Returns one event for each upgrade that has an estimated time or a deadline. Proposed upgrades are ' +
+      'tentative, and done or canceled ones stay for 30 days. Calendar applications cannot send headers, so ' +
+      'they authenticate with `key`.',
+    tags: ['upcoming'],
+    querystring: calendarFeedQuerySchema,
+    response: { 200: { content: { 'text/calendar': { schema: z.string() } } } },
+    options: { config: { takesCalendarKey: true } },
+    handler: async ({ query: { chain_profile_id: chain } }, reply) => {
+      const name = chain === undefined ? 'Chain upgrades' : `Upgrades of ${chain}`;
+      const file = await renderICalendar(name, await feedEntries(db, chain, new Date()));
+      return reply.type('text/calendar; charset=utf-8').header('cache-control', 'no-store').send(file);
+    },
+  });
 }

@@ -48,8 +48,6 @@ function incidentOf({ id, chain_profile_id: chain, name, due_at, timed_fork }: U
   return {
     category,
     severity: 'critical',
-    nodeId: null,
-    rolloutId: null,
     chain,
     dedupeKey: `${category}:${id}`,
     summary: `${chain}: ${messageOf(why)}${doubt} See hoodctl upcoming show ${id.slice(0, 8)}.`,

@@ -13,7 +13,7 @@ import { remindOfUpgrades } from './upgrade-reminders.ts';
 export function upcomingOutputsFeature(db: Database, chains: ChainLimits, registry: Registry): Feature {
   return {
     name: 'upcoming-outputs',
-    routes: feedRoutes(db),
+    routes: (api) => feedRoutes(api, db),
     reconcilers: [reminders(db, chains), calendarMetrics(db, chains, registry)],
   };
 }
@@ -24,7 +24,6 @@ export function reminders(db: Database, chains: ChainLimits): Reconciler {
     intervalMs: 5_000,
     wokenBy: EVENTS_PUBLISHED,
     restMs: 2000,
-    runs: 'leader',
     run: (now) =>
       db
         .transaction()

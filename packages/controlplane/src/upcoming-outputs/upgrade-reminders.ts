@@ -123,8 +123,6 @@ function incidentOf(upgrade: Upgrade, step: ReminderStep): NewIncident {
   return {
     category,
     severity: step.severity,
-    nodeId: null,
-    rolloutId: null,
     chain: upgrade.chain_profile_id,
     dedupeKey: keyOf(upgrade, step),
     summary: `${upgrade.chain_profile_id}: ${messageOf(why)}${named} See hoodctl upcoming show ${id.slice(0, 8)}.${titled}`,

@@ -1,9 +1,12 @@
+import { createHash } from 'node:crypto';
+import { forkField } from '@hoodcloud/contracts/files/manifest-fork';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import type {
   AdoptDraftRequest,
   DraftManifestRequest,
   DraftManifestView,
 } from '@hoodcloud/contracts/http/upcoming-requests';
+import { artifactsField, manifestText, upgradeIdFrom } from '@hoodcloud/contracts/releases/manifest-text';
 import { withoutGaps } from '@hoodcloud/domain/release-watch/draft-gaps';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import type { ChosenDraft } from '@hoodcloud/domain/upcoming/choose-draft';
@@ -15,10 +18,15 @@ import type { ChainReaders } from '../manifests/chain-files.ts';
 import { proofFile } from '../manifests/draft-proof.ts';
 import { contentHashOf } from '../manifests/manifest-reader.ts';
 import { storeChainFiles } from '../manifests/stored-files.ts';
-import { draftManifest } from './draft-manifest.ts';
 import { requireUpcoming } from './read-upcoming.ts';
 import { refreshCalendar } from './refresh-calendar.ts';
 import { markAdopted } from './store/entries.ts';
+
+export interface ManifestChoices extends Pick<AdoptDraftRequest, 'migration_type' | 'recovery_plan'> {
+  readonly chain: string;
+  /** Null: every type. */
+  readonly nodeType: string | null;
+}
 
 export interface AdoptionFiles extends ChainReaders {
   readonly manualRollouts: 'allow' | 'deny';
@@ -166,4 +174,29 @@ function adoptable({ draft }: CalendarEntry, { accept_changed }: AdoptDraftReque
     throw new DomainError('draft_changed', message);
   }
   return draft;
+}
+
+/** A draft as a manifest. Its ID ends in a hash of its content, so it never takes the place of another. */
+function draftManifest(
+  { binary, plan, height }: CalendarEntry,
+  { source, version, files, layout }: ChosenDraft,
+  { chain, nodeType, migration_type, recovery_plan }: ManifestChoices,
+): { readonly upgradeId: string; readonly content: string } {
+  const fields = {
+    chain_profile_id: chain,
+    node_type: nodeType ?? undefined,
+    binary_name: binary,
+    target_version: version,
+    artifacts: artifactsField(files),
+    layout: layout ?? undefined,
+    fork: height === null ? undefined : forkField({ plan, height }),
+    state_compatibility: migration_type && { migration_type },
+    recovery_plan,
+  };
+  const name = upgradeIdFrom([binary, version, nodeType], 90);
+  const upgradeId = `${name}-${createHash('sha256').update(JSON.stringify(fields)).digest('hex').slice(0, 8)}`;
+  return {
+    upgradeId,
+    content: manifestText([`Adopted from a draft. Source: ${source}.`], { upgrade_id: upgradeId, ...fields }),
+  };
 }

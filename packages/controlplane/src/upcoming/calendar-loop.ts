@@ -7,7 +7,6 @@ import { ConfigFileNotFoundError } from '../manifests/config-dir.ts';
 import { closeCalendar, refreshCalendar } from './refresh-calendar.ts';
 import { CALENDAR_INPUT_CHANNEL } from './store/calendar-lock.ts';
 
-const INTERVAL_MS = 2000;
 /** How often a chain with open upgrades is evaluated although nothing is about to happen. Its nodes may change. */
 const QUIET_MS = 30_000;
 /** How long a chain is evaluated again after a change, because this process may not have loaded its new files yet. */
@@ -36,10 +35,9 @@ export function calendarLoop({ db, log }: Services, files: ChainReaders): Reconc
   };
   return {
     name: 'upgrade-calendar',
-    intervalMs: INTERVAL_MS,
+    intervalMs: 2000,
     wokenBy: CALENDAR_INPUT_CHANNEL,
     restMs: 200,
-    runs: 'leader',
     run: async (now) => {
       const chains = await files.chains.chains();
       const activities = new Map((await loadActivity(db)).map((activity) => [activity.chain, activity]));

@@ -13,7 +13,7 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { ChainReaders } from '../manifests/chain-files.ts';
 import type { StoredManifest } from '../manifests/manifest-reader.ts';
-import { planNameOf } from '../rollouts/release/plan-name.ts';
+import { planNameOf } from '../rollouts/release/release-spec.ts';
 import { readAnnouncements } from './store/announcements.ts';
 import { type EntryRow, storedEntryOf } from './store/entries.ts';
 

@@ -1,8 +1,13 @@
-import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
+import {
+  type UpcomingUpgradeView,
+  type UpgradeSourceView,
+  upcomingUpgradeSchema,
+} from '@hoodcloud/contracts/http/upcoming';
 import { expectedAt } from '@hoodcloud/domain/health/chain-height';
 import { CLOSED_STATES, isClosed, type UpcomingState } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { Db } from '../db/database.ts';
 import { notFound } from '../http/problem-error.ts';
+import { shownColumns } from '../http/views.ts';
 import type { EntryDetails, EntryRow } from './store/entries.ts';
 import { readSourceRows } from './store/source-status.ts';
 
@@ -59,7 +64,6 @@ export async function readUpgradeSources(db: Db): Promise<UpgradeSourceView[]> {
     error: row.error,
     ...(row.warning !== null && { warning: row.warning }),
     failing_since: row.failing_since?.toISOString() ?? null,
-    last_attempt_at: row.last_attempt_at.toISOString(),
     last_success_at: row.last_success_at?.toISOString() ?? null,
     next_poll_at: row.next_poll_at?.toISOString() ?? null,
   }));
@@ -69,17 +73,10 @@ function viewOf(row: Row): UpcomingUpgradeView {
   const { status: _status, ...details } = row.details as EntryDetails;
   return {
     ...details,
-    id: row.id,
-    chain_profile_id: row.chain_profile_id,
-    state: row.state,
+    ...shownColumns(upcomingUpgradeSchema, row),
     current_height: row.best_height,
     expected_at: estimate(row, details.height) ?? details.due_at,
     automatic: row.automatic as UpcomingUpgradeView['automatic'],
-    dismissed_by: row.dismissed_by,
-    revision: row.revision,
-    created_at: row.created_at.toISOString(),
-    updated_at: row.updated_at.toISOString(),
-    state_changed_at: row.state_changed_at.toISOString(),
   };
 }
 

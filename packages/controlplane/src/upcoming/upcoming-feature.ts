@@ -5,5 +5,9 @@ import { upcomingRoutes } from './upcoming-routes.ts';
 
 /** The calendar of upcoming upgrades. */
 export function upcomingFeature(services: Services, files: AdoptionFiles): Feature {
-  return { name: 'upcoming', routes: upcomingRoutes(services.db, files), reconcilers: [calendarLoop(services, files)] };
+  return {
+    name: 'upcoming',
+    routes: (api) => upcomingRoutes(api, services.db, files),
+    reconcilers: [calendarLoop(services, files)],
+  };
 }

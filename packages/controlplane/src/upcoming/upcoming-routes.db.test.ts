@@ -8,9 +8,8 @@ import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 import { KEEP } from '../testing/retention/retention-fixture.ts';
 import { adoptDraft } from './adopt-draft.ts';
 import { calendarLoop } from './calendar-loop.ts';
-import { recordAcceptedHash } from './store/accepted-hashes.ts';
-import { readAnnouncements, recordAnnouncements, resolveDraft } from './store/announcements.ts';
-import { linkRollout } from './store/rollout-links.ts';
+import { readAnnouncements, recordAcceptedHash, recordAnnouncements, resolveDraft } from './store/announcements.ts';
+import { linkRollout } from './store/entries.ts';
 import { recordSourcePoll } from './store/source-status.ts';
 
 const GREW_AT = Date.UTC(2030, 0, 1);

@@ -16,7 +16,7 @@ import {
 import type { FastifyInstance } from 'fastify';
 import type { Database } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
-import { mutate, mutationSchema } from '../http/mutation.ts';
+import { mutate, mutation, mutationSchema } from '../http/mutation.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
 import { route } from '../http/route.ts';
@@ -26,7 +26,6 @@ import { dismissUpcoming } from './dismiss-upcoming.ts';
 import { withLiveReadiness } from './live-readiness.ts';
 import { readUpcoming, readUpgradeSources, requireUpcoming } from './read-upcoming.ts';
 
-const tags = ['upcoming'];
 const response = { 200: upcomingUpgradeSchema };
 
 const DISMISSALS = {
@@ -45,30 +44,8 @@ const DISMISSALS = {
 } as const;
 
 /** The calendar, its sources, and what operators can do with an upcoming upgrade. */
-export function upcomingRoutes(db: Database, files: AdoptionFiles): (api: FastifyInstance) => void {
-  return (api) => {
-    addReads(api, db, files);
-    addAnnounce(api, db, files);
-    addAdopt(api, db, files);
-    for (const control of ['dismiss', 'restore'] as const) {
-      route(api, 'POST', `/upcoming-upgrades/:id/${control}`, {
-        scope: 'admin',
-        ...DISMISSALS[control],
-        tags,
-        params: idParamsSchema,
-        ...mutationSchema,
-        body: dismissUpcomingSchema,
-        response,
-        handler: (request, reply) => {
-          const dismissal = { ...request.params, ...request.body, control, actor: actorOf(request) };
-          return mutate(db, { request, reply, status: 200, work: (tx) => dismissUpcoming(tx, files, dismissal) });
-        },
-      });
-    }
-  };
-}
-
-function addReads(api: FastifyInstance, db: Database, { chains }: AdoptionFiles): void {
+export function upcomingRoutes(api: FastifyInstance, db: Database, files: AdoptionFiles): void {
+  const { chains } = files;
   route(api, 'GET', '/upcoming-upgrades', {
     scope: 'read',
     operationId: 'listUpcomingUpgrades',
@@ -76,7 +53,6 @@ function addReads(api: FastifyInstance, db: Database, { chains }: AdoptionFiles)
     description:
       'Lists what the sources announce, manifests with a fork, and rollouts with a start height or time, merged ' +
       'into one item per upgrade. The soonest comes first, and those without a date last.',
-    tags,
     querystring: upcomingQuerySchema,
     response: { 200: pageSchema(upcomingUpgradeSchema) },
     handler: async ({ query }) => {
@@ -89,7 +65,6 @@ function addReads(api: FastifyInstance, db: Database, { chains }: AdoptionFiles)
     operationId: 'getUpcomingUpgrade',
     summary: 'Get an upcoming upgrade',
     description: 'Returns one upgrade in any state, with its announcements, draft, manifests and rollouts.',
-    tags,
     params: idParamsSchema,
     response,
     handler: async ({ params }) => withLiveReadiness(db, chains, await requireUpcoming(db, params.id)),
@@ -99,13 +74,10 @@ function addReads(api: FastifyInstance, db: Database, { chains }: AdoptionFiles)
     operationId: 'listUpgradeSources',
     summary: 'List the sources of upcoming upgrades',
     description: 'Shows when each source of each chain was last read. While one fails, upgrades may be missing.',
-    tags,
+    tags: ['upcoming'],
     response: { 200: upgradeSourcesSchema },
     handler: async () => ({ items: await readUpgradeSources(db) }),
   });
-}
-
-function addAnnounce(api: FastifyInstance, db: Database, files: AdoptionFiles): void {
   route(api, 'PUT', '/chains/:id/announcements/:key', {
     scope: 'admin',
     operationId: 'announceUpgrade',
@@ -114,7 +86,7 @@ function addAnnounce(api: FastifyInstance, db: Database, files: AdoptionFiles): 
       'For build pipelines: announces a version, or the binary for a governance plan, and returns the upcoming ' +
       'upgrade that it is part of. Sending the same body again changes nothing. Another checksum marks ' +
       'the draft as `changed`. To withdraw it, send it with the status `cancelled`.',
-    tags,
+    tags: ['upcoming'],
     params: announcementParamsSchema,
     ...mutationSchema,
     body: announceSchema,
@@ -123,12 +95,9 @@ function addAnnounce(api: FastifyInstance, db: Database, files: AdoptionFiles): 
       const { id: chain, key } = request.params;
       if (!(await (await files.chains.latest(chain)).chains.chains()).includes(chain)) throw notFound('chain', chain);
       const announcing = { ...request.body, chain, key, actor: actorOf(request) };
-      return mutate(db, { request, reply, status: 200, work: (tx) => announce(tx, files, announcing) });
+      return mutate(db, reply, 200, (tx) => announce(tx, files, announcing));
     },
   });
-}
-
-function addAdopt(api: FastifyInstance, db: Database, files: AdoptionFiles): void {
   route(api, 'POST', '/upcoming-upgrades/:id/manifest', {
     scope: 'admin',
     operationId: 'renderDraftManifest',
@@ -136,7 +105,6 @@ function addAdopt(api: FastifyInstance, db: Database, files: AdoptionFiles): voi
     description:
       'Returns the manifest that the draft would become, to review and then to sign or commit. It stores nothing. ' +
       'Fails as adopting does if the draft is incomplete or a file was replaced.',
-    tags,
     params: idParamsSchema,
     body: draftManifestRequestSchema,
     response: { 200: draftManifestSchema },
@@ -151,21 +119,27 @@ function addAdopt(api: FastifyInstance, db: Database, files: AdoptionFiles): voi
       'It starts nothing, and is refused wherever an unsigned manifest is, ' +
       'unless `trust.drafts` in the chain’s profile accepts what vouches for the draft. Fails with `draft_unusable` if the ' +
       'draft is incomplete, and with `draft_changed` if a file was replaced.',
-    tags,
     params: idParamsSchema,
     ...mutationSchema,
     body: adoptDraftSchema,
     response,
-    handler: (request, reply) => {
-      const adoption = { ...request.body, actor: actorOf(request) };
-      return mutate(db, {
-        request,
-        reply,
-        status: 200,
-        work: (tx) => adoptDraft(tx, files, request.params.id, adoption),
-      });
-    },
+    handler: mutation(db, 200, (tx, request) =>
+      adoptDraft(tx, files, request.params.id, { ...request.body, actor: actorOf(request) }),
+    ),
   });
+  for (const control of ['dismiss', 'restore'] as const) {
+    route(api, 'POST', `/upcoming-upgrades/:id/${control}`, {
+      scope: 'admin',
+      ...DISMISSALS[control],
+      params: idParamsSchema,
+      ...mutationSchema,
+      body: dismissUpcomingSchema,
+      response,
+      handler: mutation(db, 200, (tx, request) =>
+        dismissUpcoming(tx, files, { ...request.params, ...request.body, control, actor: actorOf(request) }),
+      ),
+    });
+  }
 }
 
 /** Estimates move with every block, so a cursor names the last item, and its position in case that has gone. */

@@ -1,7 +1,7 @@
 import type { SourceSettings } from '../config/config.ts';
 import type { Feature, Services } from '../feature/feature.ts';
 import type { ChainReaders } from '../manifests/chain-files.ts';
-import { withUploads } from '../stored-files/upload-fetch.ts';
+import { withUploads } from '../stored-files/uploads.ts';
 import { acceptHashRoute } from './completion/accept-hash-route.ts';
 import { completionLoop } from './completion/completion-loop.ts';
 import { sourceAccess } from './polling/source-access.ts';
@@ -21,7 +21,7 @@ export function internetSourcesFeature(services: Services, files: ChainReaders, 
   ];
   return {
     name: 'internet-sources',
-    routes: acceptHashRoute(services.db, files, access),
+    routes: (api) => acceptHashRoute(api, services.db, files, access),
     reconcilers: loops.map((loop) => ({ ...loop, abort: () => stopping.abort() })),
   };
 }

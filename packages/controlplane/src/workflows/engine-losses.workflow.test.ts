@@ -6,7 +6,7 @@ import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { WorkerProcess } from '@hoodcloud/testkit/worker-process';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { controlPlaneProgram } from '../../../../tools/build/build-controlplane.mjs';
-import { TemporalServer } from '../dev/temporal-server.ts';
+import { TemporalServer } from '../embedded/temporal-server.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import { sweep } from '../temporal/temporal-sweep.ts';
 import { nodeWorkflowId, rolloutWorkflowId } from './workflow-ids.ts';

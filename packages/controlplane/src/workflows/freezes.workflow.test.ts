@@ -2,7 +2,7 @@ import { wakeRollout } from '@hoodcloud/controlplane/temporal/temporal-outbox';
 import { RolloutLab, type Scene } from '@hoodcloud/testkit/rollout-lab';
 import { insertPolicy } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { json } from '../db/json.ts';
+import { json } from '../db/database.ts';
 
 const HOUR = 3_600_000;
 const inMs = (ms: number) => new Date(Date.now() + ms);

@@ -1,4 +1,4 @@
-import { newAgentCredential } from '@hoodcloud/controlplane/nodes/agent-secret';
+import { newAgentCredential } from '@hoodcloud/controlplane/nodes/agent-credentials';
 import type { Pool } from 'pg';
 import type { SimulatedIdentity } from './simulated-agent.ts';
 

@@ -14,12 +14,9 @@ import { listAudit, listEvents } from '../../events/event-read-model.ts';
 import { streamEvents } from '../../events/event-stream.ts';
 import { assertNoGap } from '../../events/pruned-events.ts';
 import type { Logger } from '../../feature/feature.ts';
-import { notFound } from '../../http/problem-error.ts';
 import { route } from '../../http/route.ts';
-import { groupExists } from '../../rollout-groups/group-read-model.ts';
-import { rolloutExists } from '../../rollouts/read/rollout-read-model.ts';
-
-const tags = ['events'];
+import { requireGroup } from '../../rollout-groups/group-read-model.ts';
+import { requireRollout } from '../../rollouts/read/rollout-read-model.ts';
 
 export interface EventRouteParts {
   readonly db: Database;
@@ -31,66 +28,63 @@ export interface EventRouteParts {
  * The event routes return JSON, or server-sent events when the client accepts `text/event-stream`. `GET /audit` returns
  * the same events, newest first.
  */
-export function eventRoutes(given: EventRouteParts): (api: FastifyInstance) => void {
+export function eventRoutes(api: FastifyInstance, given: EventRouteParts): void {
   const parts = { ...given, feed: new EventFeed(given) };
-  return (api) => {
-    const answers = { querystring: eventListQuerySchema, response: { 200: eventPageSchema } };
-    route(api, 'GET', '/events', {
-      scope: 'read',
-      operationId: 'listEvents',
-      summary: 'List or stream events',
-      description:
-        'Returns the events after the sequence number `after`, oldest first. With `Accept: text/event-stream`, ' +
-        'streams them as server-sent events instead; send `Last-Event-ID` to resume a stream. Fails with 410 if ' +
-        'retention has deleted events after that number.',
-      tags,
-      ...answers,
-      handler: (request, reply) => answer(parts, request, reply, request.query),
-    });
-    route(api, 'GET', '/audit', {
-      scope: 'read',
-      operationId: 'listAudit',
-      summary: 'Search the audit log',
-      description:
-        'Returns one page of the events that match the filters, newest first. Each event names the actor who ' +
-        'caused it.',
-      tags,
-      querystring: auditQuerySchema,
-      response: { 200: auditPageSchema },
-      handler: ({ query }) => listAudit(parts.db, query),
-    });
-    route(api, 'GET', '/rollouts/:id/events', {
-      scope: 'read',
-      operationId: 'listRolloutEvents',
-      summary: 'List or stream the events of a rollout',
-      description:
-        'Works like `GET /events`, for one rollout. Its events are never deleted before the rollout has ' + 'finished.',
-      tags,
-      params: idParamsSchema,
-      ...answers,
-      handler: async (request, reply) => {
-        const { id: rolloutId } = request.params;
-        if (!(await rolloutExists(parts.db, rolloutId))) throw notFound('rollout', rolloutId);
-        return answer(parts, request, reply, { ...request.query, rolloutId });
-      },
-    });
-    route(api, 'GET', '/rollout-groups/:id/events', {
-      scope: 'read',
-      operationId: 'listRolloutGroupEvents',
-      summary: 'List or stream the events of a rollout group',
-      description:
-        'Works like `GET /events`, for one group and the rollouts of its components. These events are never ' +
-        'deleted before the group has finished.',
-      tags,
-      params: idParamsSchema,
-      ...answers,
-      handler: async (request, reply) => {
-        const { id: groupId } = request.params;
-        if (!(await groupExists(parts.db, groupId))) throw notFound('rollout_group', groupId);
-        return answer(parts, request, reply, { ...request.query, groupId });
-      },
-    });
-  };
+  const answers = { querystring: eventListQuerySchema, response: { 200: eventPageSchema } };
+  route(api, 'GET', '/events', {
+    scope: 'read',
+    operationId: 'listEvents',
+    summary: 'List or stream events',
+    description:
+      'Returns the events after the sequence number `after`, oldest first. With `Accept: text/event-stream`, ' +
+      'streams them as server-sent events instead; send `Last-Event-ID` to resume a stream. Fails with 410 if ' +
+      'retention has deleted events after that number.',
+    ...answers,
+    handler: (request, reply) => answer(parts, request, reply, request.query),
+  });
+  route(api, 'GET', '/audit', {
+    scope: 'read',
+    operationId: 'listAudit',
+    summary: 'Search the audit log',
+    description:
+      'Returns one page of the events that match the filters, newest first. Each event names the actor who ' +
+      'caused it.',
+    tags: ['events'],
+    querystring: auditQuerySchema,
+    response: { 200: auditPageSchema },
+    handler: ({ query }) => listAudit(parts.db, query),
+  });
+  route(api, 'GET', '/rollouts/:id/events', {
+    scope: 'read',
+    operationId: 'listRolloutEvents',
+    summary: 'List or stream the events of a rollout',
+    description:
+      'Works like `GET /events`, for one rollout. Its events are never deleted before the rollout has ' + 'finished.',
+    tags: ['events'],
+    params: idParamsSchema,
+    ...answers,
+    handler: async (request, reply) => {
+      const { id: rolloutId } = request.params;
+      await requireRollout(parts.db, rolloutId);
+      return answer(parts, request, reply, { ...request.query, rolloutId });
+    },
+  });
+  route(api, 'GET', '/rollout-groups/:id/events', {
+    scope: 'read',
+    operationId: 'listRolloutGroupEvents',
+    summary: 'List or stream the events of a rollout group',
+    description:
+      'Works like `GET /events`, for one group and the rollouts of its components. These events are never ' +
+      'deleted before the group has finished.',
+    tags: ['events'],
+    params: idParamsSchema,
+    ...answers,
+    handler: async (request, reply) => {
+      const { id: groupId } = request.params;
+      await requireGroup(parts.db, groupId);
+      return answer(parts, request, reply, { ...request.query, groupId });
+    },
+  });
 }
 
 async function answer(

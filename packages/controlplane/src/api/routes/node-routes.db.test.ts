@@ -3,7 +3,7 @@ import type { JoinTokenView, NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hashAgentSecret } from '../../nodes/agent-secret.ts';
+import { hashAgentSecret } from '../../nodes/agent-credentials.ts';
 import { ApiFixture, TEST_PROFILE } from '../../testing/http/api-fixture.ts';
 
 let api: ApiFixture;

@@ -6,13 +6,10 @@ import {
 } from '@hoodcloud/contracts/http/rollout-history';
 import type { FastifyInstance } from 'fastify';
 import type { Database } from '../../db/database.ts';
-import { notFound } from '../../http/problem-error.ts';
 import { route } from '../../http/route.ts';
 import { findRolloutMetrics } from '../../rollouts/read/rollout-metrics.ts';
-import { rolloutExists } from '../../rollouts/read/rollout-read-model.ts';
+import { requireRollout } from '../../rollouts/read/rollout-read-model.ts';
 import { findRolloutTimeline } from '../../rollouts/read/rollout-timeline.ts';
-
-const tags = ['rollouts'];
 
 /** What happened to a rollout's nodes over time. */
 export function addHistoryRoutes(api: FastifyInstance, db: Database): void {
@@ -23,12 +20,11 @@ export function addHistoryRoutes(api: FastifyInstance, db: Database): void {
     description:
       'Returns one page of the nodes that have started, each with the phases of its latest attempt, and the ' +
       'median and longest downtime of the whole rollout.',
-    tags,
     params: idParamsSchema,
     querystring: rolloutTimelineQuerySchema,
     response: { 200: rolloutTimelineSchema },
     handler: async ({ params: { id }, query }) => {
-      if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
+      await requireRollout(db, id);
       return findRolloutTimeline(db, id, query);
     },
   });
@@ -41,11 +37,10 @@ export function addHistoryRoutes(api: FastifyInstance, db: Database): void {
       'first attempt to 10 minutes after the last. Values come from heartbeats, which are kept for a day by ' +
       "default. Peers are known if the chain's health rules read a metric whose name ends in `peers` or " +
       '`peer_count`.',
-    tags,
     params: idParamsSchema,
     response: { 200: rolloutMetricsSchema },
     handler: async ({ params: { id } }) => {
-      if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
+      await requireRollout(db, id);
       return findRolloutMetrics(db, id, new Date());
     },
   });

@@ -19,26 +19,26 @@ import {
   rolloutListQuerySchema,
   rolloutPageSchema,
 } from '@hoodcloud/contracts/http/rollout-views';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Database, Db } from '../../db/database.ts';
+import type { FastifyInstance, FastifyReply } from 'fastify';
+import type { Database } from '../../db/database.ts';
 import { actorOf, mayCreate } from '../../http/actor.ts';
 import { requireMatch } from '../../http/etag.ts';
 import { conditionalMutationSchema, mutate, mutationSchema } from '../../http/mutation.ts';
-import { notFound } from '../../http/problem-error.ts';
+import { orNotFound } from '../../http/problem-error.ts';
 import { route } from '../../http/route.ts';
 import { planRollback } from '../../plans/rollback-plan.ts';
 import { planRollout } from '../../plans/rollout-plan.ts';
 import { type ControlCall, requestControl } from '../../rollouts/control/request-control.ts';
 import { createRollout } from '../../rollouts/create/create-rollout.ts';
 import type { RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
-import { findRolloutBatches } from '../../rollouts/read/rollout-batches.ts';
-import { rolloutEtag } from '../../rollouts/read/rollout-etag.ts';
+import { controlEtag } from '../../rollouts/read/control-etag.ts';
 import { findRolloutNodeLogs, listRolloutNodes } from '../../rollouts/read/rollout-node-read-model.ts';
 import {
-  findRollout,
+  findRolloutBatches,
   listRollouts,
   type RolloutReadSources,
-  rolloutExists,
+  requireRollout,
+  rolloutById,
 } from '../../rollouts/read/rollout-read-model.ts';
 import { lockRollout } from '../../rollouts/store/rollout-row.ts';
 import { CONTROL_DESCRIPTIONS } from './control-descriptions.ts';
@@ -49,8 +49,6 @@ export interface RolloutRouteParts {
   readonly sources: RolloutSources;
   readonly reads: RolloutReadSources;
 }
-
-const tags = ['rollouts'];
 
 /** Controls of a whole rollout, keyed by the last path segment (spec "Rollout Endpoints"). */
 const CONTROLS = {
@@ -64,18 +62,8 @@ const CONTROLS = {
 } as const;
 
 /** Every endpoint of a rollout but its events. */
-export function rolloutRoutes(parts: RolloutRouteParts): (api: FastifyInstance) => void {
-  return (api) => {
-    addCreation(api, parts);
-    addReads(api, parts);
-    addRollbackPlan(api, parts);
-    addControls(api, parts);
-    addNodeRoutes(api, parts);
-    addHistoryRoutes(api, parts.db);
-  };
-}
-
-function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteParts): void {
+export function rolloutRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
+  const { db, sources, reads } = parts;
   route(api, 'POST', '/rollouts', {
     scope: 'admin',
     operationId: 'createRollout',
@@ -85,20 +73,14 @@ function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteP
       'changes until the rollout is started. A chain can have only one active rollout or group, but an armed ' +
       'fork yields it to a rollout without a height, or to another release for the same fork. All ' +
       'validation errors are returned together. With `dry_run`, returns the plan (200) and creates nothing.',
-    tags,
     ...mutationSchema,
     body: createRolloutSchema,
     response: { 200: rolloutPlanSchema, 201: rolloutDetailSchema },
     handler: async (request, reply) => {
       if (request.query.dry_run) return planRollout(db, sources, request.body, { mayCreate: true });
-      return mutate(db, {
-        request,
-        reply,
-        status: 201,
-        work: async (tx) => {
-          const id = await createRollout(tx, sources, request.body, actorOf(request));
-          return rolloutById(tx, reads, id);
-        },
+      return mutate(db, reply, 201, async (tx) => {
+        const id = await createRollout(tx, sources, request.body, actorOf(request));
+        return rolloutById(tx, reads, id);
       });
     },
   });
@@ -110,20 +92,15 @@ function addCreation(api: FastifyInstance, { db, sources, reads }: RolloutRouteP
       'Returns what a rollout would do: batches, skipped nodes, config diffs, a time estimate and warnings. ' +
       'Nothing is changed. Broken rules are listed in `violations` and do not fail the request. Artifact ' +
       'URLs that do not come from a manifest are probed only if the caller may create rollouts.',
-    tags,
     body: createRolloutSchema,
     response: { 200: rolloutPlanSchema },
     handler: (request) => planRollout(db, sources, request.body, { mayCreate: mayCreate(request) }),
   });
-}
-
-function addReads(api: FastifyInstance, { db, reads }: RolloutRouteParts): void {
   route(api, 'GET', '/rollouts', {
     scope: 'read',
     operationId: 'listRollouts',
     summary: 'List rollouts',
     description: 'Returns one page of rollouts, newest first, including those that are components of a group.',
-    tags,
     querystring: rolloutListQuerySchema,
     response: { 200: rolloutPageSchema },
     handler: ({ query }) => listRollouts(db, query),
@@ -136,18 +113,14 @@ function addReads(api: FastifyInstance, { db, reads }: RolloutRouteParts): void 
       'Returns the rollout with its progress, the reasons it is waiting and the actions that are currently ' +
       'allowed. Send the ETag as If-Match with an action to have it rejected if the status changed or ' +
       'someone else acted in the meantime. Node progress does not change the ETag.',
-    tags,
     params: idParamsSchema,
     response: { 200: rolloutDetailSchema },
     handler: async ({ params }, reply) => {
       const rollout = await rolloutById(db, reads, params.id);
-      reply.header('etag', await rolloutEtag(db, params.id));
+      reply.header('etag', await controlEtag(db, 'rollouts', params.id));
       return rollout;
     },
   });
-}
-
-function addRollbackPlan(api: FastifyInstance, { db, sources }: RolloutRouteParts): void {
   route(api, 'GET', '/rollouts/:id/rollback-plan', {
     scope: 'read',
     operationId: 'planRollback',
@@ -155,7 +128,6 @@ function addRollbackPlan(api: FastifyInstance, { db, sources }: RolloutRoutePart
     description:
       'Returns the nodes that a rollback would change, the risk to the chain data of each, and the hooks that ' +
       'would run. Nothing is changed. To learn whether the rollback is allowed now, request it with `dry_run`.',
-    tags,
     params: idParamsSchema,
     querystring: rollbackPlanQuerySchema,
     response: { 200: rollbackPlanSchema },
@@ -164,32 +136,19 @@ function addRollbackPlan(api: FastifyInstance, { db, sources }: RolloutRoutePart
       return planRollback(db, sources.targets.chains, { id: params.id }, query.keep_data);
     },
   });
-}
-
-function addControls(api: FastifyInstance, parts: RolloutRouteParts): void {
   for (const [path, kind] of Object.entries(CONTROLS)) {
     route(api, 'POST', `/rollouts/:id/${path}`, {
       scope: path === 'force' ? 'admin' : 'operate',
       operationId: `${path}Rollout`,
       ...CONTROL_DESCRIPTIONS[path as keyof typeof CONTROLS],
-      tags,
       params: idParamsSchema,
       ...conditionalMutationSchema,
       body: kind === 'rollback' ? rollbackRequestSchema : controlRequestSchema,
       response: { 200: rolloutDetailSchema },
-      handler: (request, reply) =>
-        order(parts, request, reply, {
-          rolloutId: request.params.id,
-          kind,
-          reason: request.body.reason,
-          terms: request.body,
-        }),
+      handler: ({ params, body }, reply) =>
+        order(parts, reply, { rolloutId: params.id, kind, reason: body.reason, terms: body }),
     });
   }
-}
-
-function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
-  const { db, reads } = parts;
   route(api, 'GET', '/rollouts/:id/nodes', {
     scope: 'read',
     operationId: 'listRolloutNodes',
@@ -198,7 +157,6 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
       'Returns one page of nodes with their status, current step and reasons, ordered by batch and then by ' +
       'name. Nodes skipped at the start have batch -1 and come last. The list is empty until the rollout ' +
       'has started and selected its nodes.',
-    tags,
     params: idParamsSchema,
     querystring: rolloutNodeListQuerySchema,
     response: { 200: rolloutNodePageSchema },
@@ -214,7 +172,6 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
     description:
       'Returns node counts by status for the batches of a rollout, without listing the nodes. An item can ' +
       'cover a range of consecutive batches.',
-    tags,
     params: idParamsSchema,
     response: { 200: rolloutBatchesSchema },
     handler: async ({ params }) => {
@@ -230,65 +187,40 @@ function addNodeRoutes(api: FastifyInstance, parts: RolloutRouteParts): void {
       'Returns the last log lines that the agent collected when the upgrade failed on this node. If a local ' +
       'config edit blocked the upgrade and the chain allows it, the diff comes first. This is not a live ' +
       'log; `lines` is empty if nothing was collected.',
-    tags,
     params: rolloutNodeParamsSchema,
     response: { 200: rolloutNodeLogsSchema },
-    handler: async ({ params }) => {
-      const logs = await findRolloutNodeLogs(db, params.id, params.nodeId);
-      if (!logs) throw notFound('rollout_node', params.nodeId);
-      return logs;
-    },
+    handler: async ({ params }) =>
+      orNotFound(await findRolloutNodeLogs(db, params.id, params.nodeId), 'rollout_node', params.nodeId),
   });
   for (const kind of ['retry', 'skip'] as const) {
     route(api, 'POST', `/rollouts/:id/nodes/:nodeId/${kind}`, {
       scope: 'operate',
       operationId: `${kind}RolloutNode`,
       ...CONTROL_DESCRIPTIONS[kind],
-      tags,
       params: rolloutNodeParamsSchema,
       ...conditionalMutationSchema,
       body: kind === 'retry' ? rollbackRequestSchema : controlRequestSchema,
       response: { 200: rolloutDetailSchema },
-      handler: (request, reply) =>
-        order(parts, request, reply, {
-          rolloutId: request.params.id,
-          kind,
-          nodeId: request.params.nodeId,
-          reason: request.body.reason,
-          terms: request.body,
-        }),
+      handler: ({ params, body }, reply) =>
+        order(parts, reply, { rolloutId: params.id, kind, nodeId: params.nodeId, reason: body.reason, terms: body }),
     });
   }
+  addHistoryRoutes(api, parts.db);
 }
 
 /** Applies a control and returns the updated rollout. */
 async function order(
   { db, sources, reads }: RolloutRouteParts,
-  request: FastifyRequest,
+
   reply: FastifyReply,
   what: Omit<ControlCall, 'actor'>,
 ): Promise<RolloutDetail> {
   await requireRollout(db, what.rolloutId);
-  return mutate(db, {
-    request,
-    reply,
-    status: 200,
-    work: async (tx) => {
-      await lockRollout(tx, what.rolloutId);
-      requireMatch(request, await rolloutEtag(tx, what.rolloutId));
-      await requestControl(tx, sources, { ...what, actor: actorOf(request) });
-      reply.header('etag', await rolloutEtag(tx, what.rolloutId));
-      return rolloutById(tx, reads, what.rolloutId);
-    },
+  return mutate(db, reply, 200, async (tx) => {
+    await lockRollout(tx, what.rolloutId);
+    requireMatch(reply.request, await controlEtag(tx, 'rollouts', what.rolloutId));
+    await requestControl(tx, sources, { ...what, actor: actorOf(reply.request) });
+    reply.header('etag', await controlEtag(tx, 'rollouts', what.rolloutId));
+    return rolloutById(tx, reads, what.rolloutId);
   });
-}
-
-async function rolloutById(db: Db, reads: RolloutReadSources, id: string): Promise<RolloutDetail> {
-  const rollout = await findRollout(db, reads, id);
-  if (!rollout) throw notFound('rollout', id);
-  return rollout;
-}
-
-async function requireRollout(db: Db, id: string): Promise<void> {
-  if (!(await rolloutExists(db, id))) throw notFound('rollout', id);
 }

@@ -9,7 +9,7 @@ import { GATEWAY_ADDRESS } from '@hoodcloud/contracts/http/enrollment';
 import type { Db } from '../../db/database.ts';
 import { lockToken, requireActive, TokenRefusedError } from '../../enrollment/enrollment-tokens.ts';
 import type { Logger } from '../../feature/feature.ts';
-import { bearerSecret } from '../../nodes/agent-secret.ts';
+import { bearerSecret } from '../../nodes/agent-credentials.ts';
 import { ARCHITECTURES, archiveOf } from './agent-archives.ts';
 
 /** As PEM text. */

@@ -17,7 +17,7 @@ import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
 import { takeTurns } from '../../db/take-turns.ts';
 import type { Services } from '../../feature/feature.ts';
-import { bearerSecret } from '../../nodes/agent-secret.ts';
+import { bearerSecret } from '../../nodes/agent-credentials.ts';
 import { chunksOf, type ReadChunk, readContent, type StoredFile } from '../../stored-files/file-store.ts';
 import { type OriginAccess, SharedDownloads } from '../../stored-files/shared-downloads.ts';
 import { lookUpUpload } from '../../stored-files/upload-problems.ts';

@@ -5,7 +5,7 @@ import { insertNode } from '@hoodcloud/testkit/rows';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { GatewayFixture } from '../../testing/gateway/gateway-fixture.ts';
-import { commandAnswers } from './command-answers.ts';
+import { commandAnswers } from './record-result.ts';
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 let fixture: GatewayFixture;

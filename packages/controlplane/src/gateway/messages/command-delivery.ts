@@ -1,6 +1,6 @@
 import { create, toBinary } from '@bufbuild/protobuf';
-import type { Command } from '@hoodcloud/contracts/wire/agent-v1';
 import {
+  type Command,
   type CommandResult,
   CommandResultSchema,
   CommandSchema,
@@ -23,7 +23,7 @@ import type { Logger } from '../../feature/feature.ts';
 import { credentialsOfCommand, type FindCredential, NO_CREDENTIALS } from '../../manifests/download-credentials.ts';
 import type { AgentStream } from '../sessions/agent-stream.ts';
 import type { StreamRegistry } from '../sessions/stream-registry.ts';
-import { countDelivery } from './gateway-metrics.ts';
+import { commandDeliveries } from './gateway-metrics.ts';
 import { recordResult } from './record-result.ts';
 
 /** The largest uint32. A later deadline is effectively none. */
@@ -133,8 +133,8 @@ export class CommandDelivery {
       await recordResult(this.#options.db, row.nodeId, create(CommandResultSchema, result));
       return;
     }
-    stream.command(command);
-    countDelivery();
+    stream.send({ case: 'command', value: command });
+    commandDeliveries.inc();
   }
 }
 

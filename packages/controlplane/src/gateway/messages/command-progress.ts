@@ -6,7 +6,7 @@ import { type OpenCommand, type PendingProgress, writeProgress } from '../../com
 import { batched } from '../../db/batched.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { storableText } from '../../db/storable-json.ts';
-import { appendEvents, type NewEvent } from '../../events/append-event.ts';
+import { appendEvents, type NewEvent, nodeSubject } from '../../events/append-event.ts';
 import type { Logger } from '../../feature/feature.ts';
 import { lockPhases, writePhases } from '../../rollouts/store/node-phases.ts';
 
@@ -128,10 +128,7 @@ interface PhaseStep {
 function phaseEvent({ command, from, to, actionName }: PhaseStep): NewEvent<'node_upgrade_phase_changed'> {
   return {
     kind: 'node_upgrade_phase_changed',
-    subjectType: 'node',
-    subjectId: command.nodeId,
-    rolloutId: command.rolloutId,
-    nodeId: command.nodeId,
+    ...nodeSubject(command.nodeId, command.rolloutId),
     actor: 'system:gateway',
     data: { from, to, phase: to, command_id: command.id, action_name: storableText(actionName, MAX_STEP_NAME) },
   };

@@ -3,11 +3,13 @@ import type { Db } from '../../db/database.ts';
 import type { AgentStream } from '../sessions/agent-stream.ts';
 import type { CommandDeliveryOptions } from './command-delivery.ts';
 
+export type DueQuery<Query> = { readonly nodeId: string; readonly query: Query };
+
 interface QueryRelayOptions<Query, Report> extends Pick<CommandDeliveryOptions, 'db' | 'log' | 'streams'> {
   /** What the queries are about, for the log. */
   readonly subject: string;
   /** Claims the unsent queries for these nodes. */
-  readonly take: (db: Db, nodeIds: readonly string[]) => Promise<{ nodeId: string; query: Query }[]>;
+  readonly take: (db: Db, nodeIds: readonly string[]) => Promise<DueQuery<Query>[]> | AsyncIterable<DueQuery<Query>>;
   readonly send: (stream: AgentStream, query: Query) => void;
   readonly store: (db: Db, nodeId: string, report: Report) => Promise<void>;
 }
@@ -40,7 +42,7 @@ export class QueryRelay<Query, Report> {
 
   async #send(): Promise<void> {
     const { db, streams, take, send } = this.#options;
-    for (const { nodeId, query } of await take(db, streams.nodeIds())) {
+    for await (const { nodeId, query } of await take(db, streams.nodeIds())) {
       const stream = streams.ofNode(nodeId);
       if (stream) send(stream, query);
     }

@@ -1,8 +1,11 @@
 import { type CommandResult, Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import type { AgentOperation, CommandStatus, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { type CommandEnding, endCommands, keepLate, keepSecond, OUTCOMES } from '../../commands/command-result.ts';
-import { OPEN_COMMAND_STATUSES } from '../../commands/command-store.ts';
+import { type Acknowledgement, acknowledgeCommands, OPEN_COMMAND_STATUSES } from '../../commands/command-store.ts';
+import { batched } from '../../db/batched.ts';
 import type { Database, Db } from '../../db/database.ts';
+import { takeTurns } from '../../db/take-turns.ts';
+import type { Logger } from '../../feature/feature.ts';
 import { noteUnsolicitedResult } from '../../rollouts/store/staging-state.ts';
 import { BadMessageError } from '../sessions/gateway-error.ts';
 
@@ -93,4 +96,32 @@ function isOpen({ status }: { readonly status: CommandStatus }): boolean {
 
 function answers(result: CommandResult, command: { readonly attempt_id: string; readonly operation: string }): boolean {
   return command.attempt_id === result.attemptId && command.operation === OPERATIONS[result.operation];
+}
+
+/** Fewer than the connections of the default pool. */
+const SINGLE_RESULTS_AT_ONCE = 6;
+
+/** Stores what agents answer to commands. A whole fleet may answer at once, and must not hold up heartbeats and delivery. */
+export interface CommandAnswers {
+  acknowledge(acknowledgement: Acknowledgement): Promise<void>;
+  /** @throws BadMessageError when the result is invalid; nothing is stored */
+  record(nodeId: string, result: CommandResult): Promise<ResultFate>;
+}
+
+export function commandAnswers(db: Database, log: Logger): CommandAnswers {
+  const inTurn = takeTurns(SINGLE_RESULTS_AT_ONCE);
+  const recordIfExpected = batched(
+    // One result that the database rejects must not fail the others.
+    (reports: ReportedResult[]) =>
+      recordExpectedResults(db, reports).catch((error: unknown) => {
+        log.warn({ err: error, results: reports.length }, 'could not store results together; storing them one by one');
+        return reports.map(() => false);
+      }),
+    { keyOf: ({ result }) => result.commandId },
+  );
+  return {
+    acknowledge: batched((acknowledgements: Acknowledgement[]) => acknowledgeCommands(db, acknowledgements)),
+    record: async (nodeId, result) =>
+      (await recordIfExpected({ nodeId, result })) ? 'applied' : inTurn(() => recordResult(db, nodeId, result)),
+  };
 }

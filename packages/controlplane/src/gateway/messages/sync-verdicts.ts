@@ -28,8 +28,9 @@ export async function sendSyncVerdicts(
     const verdict = facts && judgeSync(facts);
     if (!facts || !verdict) continue;
     const blockIntervalMs = Math.min(Math.round(facts.blockIntervalMs ?? 0), 2 ** 32 - 1);
-    streams
-      .ofSession(nodeId, sessionId)
-      ?.syncVerdict(create(SyncVerdictSchema, { ...verdict, processes: rotation.processes, blockIntervalMs }));
+    streams.ofSession(nodeId, sessionId)?.send({
+      case: 'syncVerdict',
+      value: create(SyncVerdictSchema, { ...verdict, processes: rotation.processes, blockIntervalMs }),
+    });
   }
 }

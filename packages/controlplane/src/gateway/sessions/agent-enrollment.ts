@@ -20,7 +20,7 @@ export function enrollmentQueue(db: Database, prepareChain: PrepareChain): Enrol
       const host = readEnrollRequest(request);
       await lockToken(db, host.token); // an unknown token gets no place in the queue
       const turn = last.then(() => enrollHost(db, prepareChain, host));
-      last = turn.catch(() => undefined);
+      last = turn.catch(() => undefined); // reported below; the next host still gets its turn
       return await turn;
     } catch (error) {
       return refuse(error);

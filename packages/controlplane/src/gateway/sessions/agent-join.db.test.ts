@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import { GoAway_Reason } from '@hoodcloud/contracts/wire/agent-v1';
 import { insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { hashAgentSecret } from '../../nodes/agent-secret.ts';
+import { hashAgentSecret } from '../../nodes/agent-credentials.ts';
 import { GatewayFixture } from '../../testing/gateway/gateway-fixture.ts';
 import { joinAt, WireAgent } from '../../testing/gateway/wire-agent.ts';
 import type { Gateway } from '../gateway.ts';

@@ -3,10 +3,9 @@ import type { JoinRequest } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Database, Db } from '../../db/database.ts';
 import { platformOf, storableText } from '../../db/storable-json.ts';
 import { ENROLLMENT_TOKEN_PREFIX } from '../../enrollment/enrollment-tokens.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { appendEvent, nodeSubject } from '../../events/append-event.ts';
 import { resolveNodeIncidents } from '../../incidents/incident-service.ts';
-import { replaceCredential } from '../../nodes/agent-credentials.ts';
-import { hashAgentSecret } from '../../nodes/agent-secret.ts';
+import { hashAgentSecret, replaceCredential } from '../../nodes/agent-credentials.ts';
 import { noteJoined, redeemJoinToken, setQuarantined } from '../../nodes/node-identity.ts';
 import { JoinRefusedError } from './gateway-error.ts';
 
@@ -61,9 +60,7 @@ export async function joinAgent(db: Database, request: JoinRequest): Promise<Joi
     await noteJoined(tx, node.id, platformOf(request.platform));
     await appendEvent(tx, {
       kind: 'node_joined',
-      subjectType: 'node',
-      subjectId: node.id,
-      nodeId: node.id,
+      ...nodeSubject(node.id),
       actor: ACTOR,
       data: {
         hostname: storableText(request.hostname, 255),

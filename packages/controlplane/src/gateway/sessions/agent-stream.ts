@@ -1,16 +1,10 @@
 import { create } from '@bufbuild/protobuf';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import {
-  type Command,
   type ConnectRequest,
   type ConnectResponse,
   ConnectResponseSchema,
   GoAway_Reason,
-  type GovernanceQuery,
-  type LogQuery,
-  type Preflight,
-  type SyncVerdict,
-  type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { SessionEnd } from '../../nodes/agent-session-store.ts';
 import type { GatewayError } from './gateway-error.ts';
@@ -74,32 +68,8 @@ export class AgentStream {
     return this.#departure;
   }
 
-  welcome(welcome: Welcome): void {
-    this.#send({ case: 'welcome', value: welcome });
-  }
-
-  command(command: Command): void {
-    this.#send({ case: 'command', value: command });
-  }
-
-  preflight(preflight: Preflight): void {
-    this.#send({ case: 'preflight', value: preflight });
-  }
-
-  governanceQuery(query: GovernanceQuery): void {
-    this.#send({ case: 'governanceQuery', value: query });
-  }
-
-  syncVerdict(verdict: SyncVerdict): void {
-    this.#send({ case: 'syncVerdict', value: verdict });
-  }
-
-  logQuery(query: LogQuery): void {
-    this.#send({ case: 'logQuery', value: query });
-  }
-
   resultAck(commandId: string): void {
-    this.#send({ case: 'resultAck', value: { $typeName: 'hoodcloud.agent.v1.ResultAck', commandId } });
+    this.send({ case: 'resultAck', value: { $typeName: 'hoodcloud.agent.v1.ResultAck', commandId } });
   }
 
   /** Sends GoAway and closes the stream. Later calls have no effect. */
@@ -109,7 +79,7 @@ export class AgentStream {
     this.#departure = departure;
   }
 
-  #send(message: ConnectResponse['message']): void {
+  send(message: ConnectResponse['message']): void {
     if (!this.#departure) write(this.#call, message);
   }
 }

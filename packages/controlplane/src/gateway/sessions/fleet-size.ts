@@ -1,7 +1,12 @@
 import type { Database } from '../../db/database.ts';
 import type { Logger } from '../../feature/feature.ts';
 import { countAgents } from '../../nodes/agent-session-store.ts';
-import { reconnectWindowMs } from './reconnect-window.ts';
+
+/** A TLS connect costs the gateway 2-3 ms of CPU, so reconnects are spread out: 10,000 agents in 60 s. */
+const RECONNECTS_PER_SECOND = 10_000 / 60;
+/** Even a small fleet gets some jitter. */
+const SHORTEST_MS = 1_000;
+const LONGEST_MS = 10 * 60_000;
 
 /**
  * A periodically refreshed count of agents, which sizes the reconnect window. It includes disconnected agents, because
@@ -28,4 +33,10 @@ export class FleetSize {
   reconnectWindowMs(): number {
     return reconnectWindowMs(this.#agents);
   }
+}
+
+/** The window in which a disconnected agent picks a random time to reconnect. It grows with the fleet. */
+export function reconnectWindowMs(agents: number): number {
+  const window = Math.ceil((agents / RECONNECTS_PER_SECOND) * 1000);
+  return Math.min(LONGEST_MS, Math.max(SHORTEST_MS, window));
 }

@@ -2,7 +2,7 @@ import type { Hello } from '@hoodcloud/contracts/wire/agent-v1';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Db } from '../../db/database.ts';
 import { storableText } from '../../db/storable-json.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { appendEvent, nodeSubject } from '../../events/append-event.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { setQuarantined } from '../../nodes/node-identity.ts';
 import type { AuthenticatedNode } from './authenticate-agent.ts';
@@ -36,9 +36,7 @@ export async function quarantineClone(tx: Db, node: AuthenticatedNode, hello: He
   const why = reason('node_quarantined', { node: node.nodeName });
   await appendEvent(tx, {
     kind: 'node_quarantined',
-    subjectType: 'node',
-    subjectId: node.nodeId,
-    nodeId: node.nodeId,
+    ...nodeSubject(node.nodeId),
     reason: why,
     actor: ACTOR,
     data: { sessions },
@@ -47,7 +45,6 @@ export async function quarantineClone(tx: Db, node: AuthenticatedNode, hello: He
     category: 'identity_cloned',
     severity: 'critical',
     nodeId: node.nodeId,
-    rolloutId: null,
     dedupeKey: `identity_cloned:${node.nodeId}`,
     summary:
       `Two hosts claim to be ${node.nodeName} (last seen: ${storableText(hello.hostname, 255)}). Stop the one that is ` +

@@ -1,10 +1,17 @@
 import type { Hello } from '@hoodcloud/contracts/wire/agent-v1';
 import { sql } from 'kysely';
+import { batched } from '../../db/batched.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { dropMissingComponents, upsertComponents } from '../../health/component-store.ts';
-import { closeStreamsOfNode, endSessionsOfNodes, notifyGateways } from '../../nodes/agent-session-store.ts';
+import {
+  closeStreamsOfNode,
+  endSessions,
+  endSessionsOfNodes,
+  notifyGateways,
+  type SessionEnd,
+} from '../../nodes/agent-session-store.ts';
 import { insertSessions, type NewSession, storeHosts } from '../../nodes/new-sessions.ts';
-import type { AuthenticatedNode } from './authenticate-agent.ts';
+import { type AuthenticateAgent, type AuthenticatedNode, agentAuthenticator } from './authenticate-agent.ts';
 import { alternates, quarantineClone } from './identity-quarantine.ts';
 
 /** An authenticated agent that has sent hello. */
@@ -81,4 +88,30 @@ async function noncesOfValidCredentials(tx: Db, arrivals: readonly Arrival[]): P
       from agent_credentials c
      where c.id = any(${arrivals.map(({ node }) => node.credentialId)}::uuid[]) and c.revoked_at is null`.execute(tx);
   return new Map(rows.map(({ node_id, nonces }) => [node_id, nonces]));
+}
+
+interface Ending {
+  readonly sessionId: string;
+  readonly reason: SessionEnd;
+}
+
+/** The database operations at the start and end of a stream. */
+export interface SessionBatches {
+  readonly authenticate: AuthenticateAgent;
+  readonly open: (arrival: Arrival) => Promise<OpenedSession>;
+  readonly end: (ending: Ending) => Promise<void>;
+}
+
+/** Batches these operations, because a gateway or network failure makes thousands of agents reconnect at once. */
+export function sessionBatches(db: Database, gatewayId: string): SessionBatches {
+  return {
+    authenticate: agentAuthenticator(db),
+    open: batched((arrivals: Arrival[]) => openSessions(db, gatewayId, arrivals), { keyOf: ({ node }) => node.nodeId }),
+    end: batched(async (endings: Ending[]) => {
+      for (const reason of new Set(endings.map((ending) => ending.reason))) {
+        const ids = endings.filter((ending) => ending.reason === reason).map(({ sessionId }) => sessionId);
+        await endSessions(db, ids, reason);
+      }
+    }),
+  };
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { reconnectWindowMs } from './reconnect-window.ts';
+import { reconnectWindowMs } from './fleet-size.ts';
 
 it('gives ten thousand agents a minute, and a few agents a second', () => {
   expect(reconnectWindowMs(10_000)).toBe(60_000);

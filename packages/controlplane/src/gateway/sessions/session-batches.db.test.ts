@@ -4,7 +4,7 @@ import { countedDatabase } from '@hoodcloud/testkit/counted-database';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { GatewayFixture } from '../../testing/gateway/gateway-fixture.ts';
 import { componentReport } from '../../testing/gateway/wire-agent.ts';
-import { type SessionBatches, sessionBatches } from './session-batches.ts';
+import { type SessionBatches, sessionBatches } from './open-sessions.ts';
 
 let fixture: GatewayFixture;
 let sessions: SessionBatches;

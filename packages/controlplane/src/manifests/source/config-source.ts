@@ -4,6 +4,8 @@ export interface SourceEntry {
   readonly path: string;
   /** Changes whenever the content may have changed. Null when that cannot be told, so the file must be read. */
   readonly version: string | null;
+  /** Set for a directory that cannot be listed. Taking it for empty would hide the manifest of a fork. */
+  readonly refusal?: string;
 }
 
 /** Where chain files come from. */

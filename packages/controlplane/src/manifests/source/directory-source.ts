@@ -31,7 +31,9 @@ export class DirectorySource implements ConfigSource {
       const what = isMissing(error) ? 'does not exist' : `cannot be read (${error.code})`;
       throw new SourceUnavailableError(`${this.name} ${what}`, isMissing(error));
     });
-    const chains = chain === null ? [...new Set([...top, ...(await this.#names('upgrades'))])] : [chain];
+    // If `upgrades` cannot be entered, each chain reports that for its own directory.
+    const chains =
+      chain === null ? [...new Set([...top, ...(await this.#names('upgrades').catch(() => []))])] : [chain];
     return (await Promise.all(chains.filter(isSafeName).map((one) => this.#listChain(one)))).flat();
   }
 
@@ -51,19 +53,25 @@ export class DirectorySource implements ConfigSource {
   }
 
   async #listChain(chain: string): Promise<SourceEntry[]> {
-    const listed = await Promise.all(
-      [`${chain}/templates`, `upgrades/${chain}`].map(async (folder) =>
-        (await this.#names(folder)).map((name) => `${folder}/${name}`),
-      ),
-    );
-    const paths = [`${chain}/profile.yaml`, `${chain}/profile.yaml.minisig`, `${chain}/runtime.yaml`, ...listed.flat()];
+    const paths = [`${chain}/profile.yaml`, `${chain}/profile.yaml.minisig`, `${chain}/runtime.yaml`];
+    const unlisted: SourceEntry[] = [];
+    for (const path of [`${chain}/templates`, `upgrades/${chain}`]) {
+      try {
+        paths.push(...(await this.#names(path)).map((name) => `${path}/${name}`));
+      } catch (error) {
+        const refusal = `${path}: the directory cannot be read (${(error as NodeJS.ErrnoException).code})`;
+        if (!isMissing(error)) unlisted.push({ chain, path, version: null, refusal });
+      }
+    }
     const ours = paths.filter((path) => chainPathOf(path)?.chain === chain);
-    return (await Promise.all(ours.map((path) => this.#entry(chain, path)))).flat();
+    const files = (await Promise.all(ours.map((path) => this.#entry(chain, path)))).flat();
+    // A name such as README.md does not become a chain because `upgrades` is closed.
+    const isChain = files.length > 0 || (await stat(join(this.#directory(), 'upgrades', chain)).catch(() => null));
+    return isChain ? [...files, ...unlisted] : [];
   }
 
-  /** A subdirectory that cannot be listed counts as empty: its files are then missing, and no other chain is affected. */
   #names(folder: string): Promise<string[]> {
-    return readdir(join(this.#directory(), folder)).catch(() => []);
+    return readdir(join(this.#directory(), folder));
   }
 
   async #entry(chain: string, path: string): Promise<SourceEntry[]> {

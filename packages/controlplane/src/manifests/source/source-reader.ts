@@ -49,7 +49,8 @@ export class SourceReader {
   }
 
   async #file(entry: SourceEntry): Promise<ChainFile | null> {
-    const { path, version } = entry;
+    const { path, version, refusal } = entry;
+    if (refusal) return { ...chainFile(path, this.#origin, new Uint8Array()), refusal: [refusal] };
     const known = this.#known.get(path);
     if (version !== null && known?.version === version) return known.file;
     try {

@@ -1,5 +1,5 @@
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
-import { PrivateAddressError, startGuardedRequest } from '../../network/guarded-request.ts';
+import { guardedRequest, PrivateAddressError } from '../../network/guarded-request.ts';
 import { DeliveryError } from '../message/notification-message.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -45,26 +45,10 @@ async function post(url: URL, body: string, headers: Record<string, string>, any
     headers: { 'content-type': 'application/json', 'user-agent': 'hoodcloud', ...headers },
     signal: AbortSignal.timeout(TIMEOUT_MS),
   };
-  const sent = await startGuardedRequest(url, options, anywhere);
-  return new Promise((resolve, fail) => {
-    sent.on('error', fail);
-    sent.on('response', (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (chunk: string) => {
-        if (text.length < SHOWN_OF_ANSWER) text += chunk;
-      });
-      response.on('error', fail);
-      response.on('end', () =>
-        resolve({
-          status: response.statusCode ?? 0,
-          retryAfter: response.headers['retry-after'],
-          text: text.slice(0, SHOWN_OF_ANSWER),
-        }),
-      );
-    });
-    sent.end(body);
-  });
+  const response = await guardedRequest(url, options, anywhere, body);
+  let text = '';
+  for await (const chunk of response.setEncoding('utf8')) text = (text + chunk).slice(0, SHOWN_OF_ANSWER);
+  return { status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'], text };
 }
 
 /** These 4xx statuses are not about the message itself, so it is retried in case the receiver is fixed. */

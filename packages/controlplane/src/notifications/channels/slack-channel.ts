@@ -14,16 +14,13 @@ const FENCE = '```';
 
 /** An incoming webhook in the `{ "text": … }` format of Slack, Mattermost, Rocket.Chat and Discord (`/slack`). */
 export function slackChannel(config: SlackConfig, url: string): NotificationChannel {
-  const { allow_http, allow_private_addresses } = config;
   // By its path and not its host, which may be a relay.
   const limit = /\/webhooks\/[^/]+\/[^/]+\/slack\/?(\?|$)/.test(url) ? MAX_TEXT.discord : MAX_TEXT.other;
   return {
-    send: (message) =>
-      guardedPost(
-        { url, allow_http, allow_private_addresses },
-        JSON.stringify({ text: slackText(message, limit), unfurl_links: false, unfurl_media: false }),
-        {},
-      ),
+    send: (message) => {
+      const post = { text: slackText(message, limit), unfurl_links: false, unfurl_media: false };
+      return guardedPost({ ...config, url }, JSON.stringify(post), {});
+    },
   };
 }
 

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { signatureHeaders, webhookKey } from './webhook-signature.ts';
+import { signatureHeaders, webhookKey } from './webhook-channel.ts';
 
 // the example of the Standard Webhooks specification
 const SECRET = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw';

@@ -1,6 +1,5 @@
 import { idParamsSchema } from '@hoodcloud/contracts/common/fields';
 import {
-  type SavedPlanDetail,
   savedPlanDetailSchema,
   savedPlanListQuerySchema,
   savedPlanPageSchema,
@@ -9,15 +8,14 @@ import {
 import { controlRequestSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { rolloutDetailSchema } from '@hoodcloud/contracts/http/rollout-views';
 import type { FastifyInstance } from 'fastify';
-import type { Database, Db } from '../../db/database.ts';
+import type { Database } from '../../db/database.ts';
 import { actorOf } from '../../http/actor.ts';
 import { mutate, mutation, mutationSchema } from '../../http/mutation.ts';
-import { notFound } from '../../http/problem-error.ts';
 import { route } from '../../http/route.ts';
 import type { RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
-import { findRollout, type RolloutReadSources } from '../../rollouts/read/rollout-read-model.ts';
+import { type RolloutReadSources, rolloutById } from '../../rollouts/read/rollout-read-model.ts';
 import { makePlan, savePlan } from './save-plan.ts';
-import { findPlan, listPlans } from './saved-plan-read-model.ts';
+import { listPlans, planById } from './saved-plan-read-model.ts';
 import { startPlan } from './start-plan.ts';
 
 export interface PlanRouteParts {
@@ -26,18 +24,8 @@ export interface PlanRouteParts {
   readonly reads: RolloutReadSources;
 }
 
-const tags = ['rollouts'];
-
 /** `POST|GET /rollout-plans`, `GET /rollout-plans/{id}`, `POST /rollout-plans/{id}/start`. */
-export function planRoutes(parts: PlanRouteParts): (api: FastifyInstance) => void {
-  return (api) => {
-    addSaving(api, parts);
-    addReads(api, parts);
-    addStart(api, parts);
-  };
-}
-
-function addSaving(api: FastifyInstance, { db, sources }: PlanRouteParts): void {
+export function planRoutes(api: FastifyInstance, { db, sources, reads }: PlanRouteParts): void {
   route(api, 'POST', '/rollout-plans', {
     scope: 'admin',
     operationId: 'saveRolloutPlan',
@@ -46,29 +34,21 @@ function addSaving(api: FastifyInstance, { db, sources }: PlanRouteParts): void 
       'Plans a rollout and stores the plan so that it can be reviewed and started before it expires. The ' +
       'request must pass every rule for creating a rollout, except that another rollout may be active on ' +
       'the chain. Saving a plan does not reserve the chain.',
-    tags,
     ...mutationSchema,
     body: saveRolloutPlanSchema,
     response: { 200: savedPlanDetailSchema, 201: savedPlanDetailSchema },
     handler: async (request, reply) => {
       const made = await makePlan(db, sources, request.body.request);
-      return mutate(db, {
-        request,
-        reply,
-        status: 201,
-        work: async (tx) => planById(tx, sources, await savePlan(tx, request.body, made, actorOf(request))),
-      });
+      return mutate(db, reply, 201, async (tx) =>
+        planById(tx, sources, await savePlan(tx, request.body, made, actorOf(request))),
+      );
     },
   });
-}
-
-function addReads(api: FastifyInstance, { db, sources }: PlanRouteParts): void {
   route(api, 'GET', '/rollout-plans', {
     scope: 'read',
     operationId: 'listRolloutPlans',
     summary: 'List saved plans',
     description: 'Returns one page of saved plans, newest first, including started and expired ones.',
-    tags,
     querystring: savedPlanListQuerySchema,
     response: { 200: savedPlanPageSchema },
     handler: ({ query }) => listPlans(db, query),
@@ -80,14 +60,10 @@ function addReads(api: FastifyInstance, { db, sources }: PlanRouteParts): void {
     description:
       'Returns the plan as it was saved. While its state is `saved`, `differences` lists what has changed ' +
       'since; any difference prevents it from being started.',
-    tags,
     params: idParamsSchema,
     response: { 200: savedPlanDetailSchema },
     handler: ({ params }) => planById(db, sources, params.id),
   });
-}
-
-function addStart(api: FastifyInstance, { db, sources, reads }: PlanRouteParts): void {
   route(api, 'POST', '/rollout-plans/:id/start', {
     scope: 'admin',
     operationId: 'startRolloutPlan',
@@ -96,23 +72,13 @@ function addStart(api: FastifyInstance, { db, sources, reads }: PlanRouteParts):
       'Creates the planned rollout and starts it, for exactly the nodes in the plan. Rejected if the plan ' +
       'has expired (`plan_expired`), was already started (`plan_started`) or no longer matches the nodes, ' +
       'manifest or configs (`plan_changed`), or if another rollout or group is active on the chain.',
-    tags,
     params: idParamsSchema,
     ...mutationSchema,
     body: controlRequestSchema,
     response: { 200: rolloutDetailSchema, 201: rolloutDetailSchema },
     handler: mutation(db, 201, async (tx, request) => {
       const order = { planId: request.params.id, actor: actorOf(request), reason: request.body.reason };
-      const rolloutId = await startPlan(tx, sources, order);
-      const rollout = await findRollout(tx, reads, rolloutId);
-      if (!rollout) throw notFound('rollout', rolloutId);
-      return rollout;
+      return rolloutById(tx, reads, await startPlan(tx, sources, order));
     }),
   });
-}
-
-async function planById(db: Db, sources: RolloutSources, id: string): Promise<SavedPlanDetail> {
-  const plan = await findPlan(db, sources, id);
-  if (!plan) throw notFound('rollout_plan', id);
-  return plan;
 }

@@ -7,7 +7,7 @@ import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.ts';
-import { renderForNodes } from '../../config-rendering/render-for-nodes.ts';
+import { renderForNodes } from '../../config-rendering/render-configs.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';
 import { resolveTargets } from '../../rollouts/targets/resolve-targets.ts';
 import { ApiFixture, TEST_PROFILE } from '../../testing/http/api-fixture.ts';

@@ -4,8 +4,7 @@ import type { SaveRolloutPlanRequest } from '@hoodcloud/contracts/http/rollout-p
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import type { PlanFacts } from '@hoodcloud/domain/plan/plan-differences';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
+import { type Db, json } from '../../db/database.ts';
 import { appendEvent } from '../../events/append-event.ts';
 import { prepareRollout, type RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
 import { RolloutRulesError } from '../../rollouts/store/rollout-errors.ts';

@@ -1,13 +1,19 @@
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
-import type { SavedPlanDetail, SavedPlanListQuery, SavedPlanView } from '@hoodcloud/contracts/http/rollout-plans';
+import {
+  type SavedPlanDetail,
+  type SavedPlanListQuery,
+  type SavedPlanView,
+  savedPlanSchema,
+} from '@hoodcloud/contracts/http/rollout-plans';
 import { createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
 import { type NamedNodeTypes, nodeTypeFields, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import type { PlanFacts } from '@hoodcloud/domain/plan/plan-differences';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { isAfterCursor, toPage } from '../../http/page-cursor.ts';
-import { timestamp, timestampOrNull } from '../../http/timestamps.ts';
+import { newestFirst } from '../../http/page-cursor.ts';
+import { notFound } from '../../http/problem-error.ts';
+import { shownColumns } from '../../http/views.ts';
 import type { RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
 import { comparePlan } from './start-plan.ts';
 
@@ -16,20 +22,16 @@ const STATE = sql<SavedPlanView['state']>`case when started_at is not null then 
 
 /** One page of saved plans, newest first. */
 export async function listPlans(db: Db, query: SavedPlanListQuery): Promise<Page<SavedPlanView>> {
-  let select = selectPlans(db)
-    .orderBy('created_at', 'desc')
-    .orderBy('id')
-    .limit(query.limit + 1);
+  let select = selectPlans(db);
   if (query.chain_profile_id) select = select.where('chain_profile_id', '=', query.chain_profile_id);
   if (query.state) select = select.where(STATE, '=', query.state);
-  if (query.cursor) select = select.where(isAfterCursor(query.cursor));
-  return toPage(await select.execute(), query.limit, planSummary, (row) => [row.created_at_text, row.id]);
+  return newestFirst(select, 'rollout_plans', query, planSummary, 'asc');
 }
 
-/** One saved plan with what has changed since; null when there is none. */
-export async function findPlan(db: Db, sources: RolloutSources, id: string): Promise<SavedPlanDetail | null> {
+/** One saved plan with what has changed since. @throws ProblemError 404 */
+export async function planById(db: Db, sources: RolloutSources, id: string): Promise<SavedPlanDetail> {
   const row = await selectPlans(db).select(['plan', 'facts']).where('id', '=', id).executeTakeFirst();
-  if (!row) return null;
+  if (!row) throw notFound('rollout_plan', id);
   const request = createRolloutSchema.parse(row.request);
   const saved = { request, facts: row.facts as PlanFacts, rolloutId: row.rollout_id };
   const differences = row.state === 'saved' ? (await comparePlan(db, sources, saved)).differences : [];
@@ -49,7 +51,6 @@ function selectPlans(db: Db) {
     'started_by',
     'started_at',
     STATE.as('state'),
-    sql<string>`created_at::text`.as('created_at_text'),
     sql<string | null>`plan->>'binary_name'`.as('binary_name'),
     sql<string | null>`plan->>'target_version'`.as('target_version'),
     sql<number>`coalesce((select sum(jsonb_array_length(batch->'nodes'))
@@ -61,22 +62,10 @@ type PlanRow = Awaited<ReturnType<ReturnType<typeof selectPlans>['executeTakeFir
 
 function planSummary(row: PlanRow): SavedPlanView {
   const request = row.request as NamedNodeTypes & { readonly strategy: string };
-  const { id, state, chain_profile_id, binary_name, target_version, nodes, saved_by, reason, started_by } = row;
   return {
-    id,
-    state,
-    chain_profile_id,
+    ...shownColumns(savedPlanSchema, row),
     ...nodeTypeFields(nodeTypesOf(request)),
-    binary_name,
-    target_version,
     strategy: request.strategy,
-    nodes,
-    saved_by,
-    reason,
-    created_at: timestamp(row.created_at),
-    expires_at: timestamp(row.expires_at),
-    started_by,
-    started_at: timestampOrNull(row.started_at),
-    rollout_id: state === 'started' ? row.rollout_id : null,
+    rollout_id: row.state === 'started' ? row.rollout_id : null,
   };
 }

@@ -1,17 +1,28 @@
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
-import { planDifferences } from '@hoodcloud/domain/plan/plan-differences';
+import { type CreateRolloutBody, createRolloutSchema } from '@hoodcloud/contracts/http/rollout-requests';
+import { type PlanFacts, planDifferences } from '@hoodcloud/domain/plan/plan-differences';
 import { TemplateError } from '../../config-rendering/go-template-renderer.ts';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
 import { appendEvent } from '../../events/append-event.ts';
+import { notFound } from '../../http/problem-error.ts';
 import { ConfigFileNotFoundError } from '../../manifests/config-dir.ts';
 import { requestControl } from '../../rollouts/control/request-control.ts';
 import { createPrepared } from '../../rollouts/create/create-rollout.ts';
 import { type PreparedRollout, prepareRollout, type RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
-import { PlanRefusedError } from './plan-errors.ts';
+import { FieldsError } from '../../rollouts/store/rollout-errors.ts';
 import { planFacts } from './plan-facts.ts';
-import { lockPlan, type SavedPlanRow } from './saved-plan-row.ts';
+
+/** A saved plan as its start reads it. */
+export interface SavedPlanRow {
+  readonly id: string;
+  readonly request: CreateRolloutBody;
+  readonly facts: PlanFacts;
+  readonly rolloutId: string;
+  readonly savedBy: string;
+  readonly expiresAt: Date;
+  readonly startedAt: Date | null;
+}
 
 export interface PlanStart {
   readonly planId: string;
@@ -23,7 +34,7 @@ export interface PlanStart {
  * Creates and starts the rollout of a saved plan in the caller's transaction, provided the plan's facts are unchanged.
  * The rollout covers only the planned nodes, even if others join later.
  * @returns the rollout's id
- * @throws PlanRefusedError with every difference; RolloutActiveError when the chain is taken; as `requestControl`
+ * @throws FieldsError with every difference; RolloutActiveError when the chain is taken; as `requestControl`
  */
 export async function startPlan(tx: Db, sources: RolloutSources, order: PlanStart): Promise<string> {
   const plan = await lockPlan(tx, order.planId);
@@ -77,18 +88,31 @@ export async function comparePlan(
 async function refuseOver(tx: Db, { startedAt, expiresAt, rolloutId }: SavedPlanRow): Promise<void> {
   if (startedAt !== null) {
     const message = `The plan was already started as rollout ${rolloutId}: save another one.`;
-    throw new PlanRefusedError('plan_started', message, { details: { rollout_id: rolloutId } });
+    throw new FieldsError('plan_started', message, [], { rollout_id: rolloutId });
   }
   if (expiresAt.getTime() > (await databaseNow(tx))) return;
-  throw new PlanRefusedError('plan_expired', `The plan expired at ${expiresAt.toISOString()}: plan again and save it.`);
+  throw new FieldsError('plan_expired', `The plan expired at ${expiresAt.toISOString()}: plan again and save it.`, []);
 }
 
-function changed(errors: readonly FieldError[]): PlanRefusedError {
+function changed(errors: readonly FieldError[]): FieldsError {
   const what = errors.length === 1 ? 'One thing has' : `${errors.length} things have`;
-  return new PlanRefusedError('plan_changed', `${what} changed since the plan was saved; plan again.`, { errors });
+  return new FieldsError('plan_changed', `${what} changed since the plan was saved; plan again.`, errors);
 }
 
 function onlyPlanned(prepared: PreparedRollout, { facts }: SavedPlanRow): PreparedRollout {
   const request = { ...prepared.draft.request, node_ids: Object.keys(facts.nodes) };
   return { ...prepared, draft: { ...prepared.draft, request } };
+}
+
+/** Locks a plan, so that it is started once. @throws ProblemError 404 when there is none */
+async function lockPlan(tx: Db, id: string): Promise<SavedPlanRow> {
+  const row = await tx
+    .selectFrom('rollout_plans')
+    .select(['id', 'request', 'facts', 'rollout_id as rolloutId'])
+    .select(['saved_by as savedBy', 'expires_at as expiresAt', 'started_at as startedAt'])
+    .where('id', '=', id)
+    .forUpdate()
+    .executeTakeFirst();
+  if (!row) throw notFound('rollout_plan', id);
+  return { ...row, request: createRolloutSchema.parse(row.request), facts: row.facts as PlanFacts };
 }

@@ -1,9 +1,9 @@
 import { ActivityNotFoundError, type Client } from '@temporalio/client';
-import { dueCommands } from '../../commands/due-commands.ts';
+import { dueCommands } from '../../commands/attempt-commands.ts';
 import type { Database } from '../../db/database.ts';
 import type { Reconciler } from '../../feature/feature.ts';
-import { dueValidations } from '../../health-checks/due-checks.ts';
-import { EVERY_MS, type OpenActivity } from '../../temporal/heartbeats-due.ts';
+import { dueValidations } from '../../health-checks/attempt-checks.ts';
+import { EVERY_MS, type OpenActivity } from '../../temporal/heartbeat-timeout.ts';
 
 const AT_ONCE = 25;
 /**
@@ -13,8 +13,6 @@ export function activityHeartbeats(db: Database, client: Client): Reconciler {
   return {
     name: 'activity-heartbeats',
     intervalMs: EVERY_MS,
-    wokenBy: null,
-    runs: 'leader',
     run: async () => {
       const open = await takeDueHeartbeats(db);
       for (let start = 0; start < open.length; start += AT_ONCE) {

@@ -6,15 +6,14 @@ import { finishCheck } from '../../health-checks/check-results.ts';
 import { completeActivity } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef, HostAnswer, NextHealthCheck } from '../../workflows/activity-types.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
+import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { beginAttempts } from './begin-attempts.ts';
 import { failHost } from './fail-host.ts';
 import { type ComponentAttempt, lockComponents } from './host-attempt.ts';
-import { type Attempt, hasEnded, lockAttempts } from './latest-attempts.ts';
+import { type Attempt, hasEnded, lockAttempts, takeResults } from './latest-attempts.ts';
 import { markNodeUpgradeSucceeded, sendUpgradeCommand, updateNodeState } from './node-upgrade-steps.ts';
 import type { Attempts } from './shared-step.ts';
-import { takeResults } from './take-results.ts';
 import { updateNodeBinaryVersion } from './update-binary-version.ts';
-import type { NodeStepSources } from './write-commands.ts';
 
 const alone = (ref: AttemptRef): Attempts => ({ rolloutId: ref.rolloutId, refs: [ref] });
 
@@ -25,7 +24,7 @@ const alone = (ref: AttemptRef): Attempts => ({ rolloutId: ref.rolloutId, refs: 
  */
 export function advanceHost(
   db: Database,
-  sources: NodeStepSources,
+  sources: TargetSources,
   ref: AttemptRef,
   errors: readonly string[],
 ): Promise<HostAnswer> {
@@ -53,7 +52,7 @@ export function advanceHost(
 
 async function send(
   tx: Db,
-  sources: NodeStepSources,
+  sources: TargetSources,
   host: Attempt,
   component: ComponentAttempt,
   operation: AgentOperation,

@@ -127,16 +127,7 @@ function endOf(evidence: AttemptEvidence): AttemptEnd {
 /** The row is `failed`, and its phase records the result of the undo. A rollback is never undone (spec, Tier 3). */
 function afterFailedValidation({ direction, compensate }: AttemptEvidence, healthFailure: string): AttemptEnd {
   const why = reason('health_failed', { error: healthFailure });
-  if (direction === 'rollback') {
-    return {
-      status: 'failed',
-      phase: 'FAILED_ROLLBACK',
-      reason: why,
-      nodeState: 'degraded',
-      incident: 'upgrade_rollback_failed',
-      undone: false,
-    };
-  }
+  if (direction === 'rollback') return { ...failedRollback(healthFailure), reason: why };
   if (!compensate) throw new Error('a failed validation is compensated before the attempt ends');
   if (compensate.outcome === 'completed' || compensate.outcome === 'rolled_back') {
     return { status: 'failed', phase: 'ROLLED_BACK', reason: why, nodeState: 'prior', incident: null, undone: true };

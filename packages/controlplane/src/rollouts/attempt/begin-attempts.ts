@@ -1,8 +1,8 @@
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { artifactFor, type TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
+import pg from 'pg';
+import { type Db, json } from '../../db/database.ts';
 import { selectArtifactKind, targetArtifacts } from '../release/target-artifacts.ts';
 import { transitionRolloutNodes } from '../store/rollout-node-transition.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
@@ -72,11 +72,5 @@ async function byArtifact(
 
 /** Whether Postgres refused a second attempt in progress on a node. */
 export function isNodeTaken(error: unknown): boolean {
-  return (
-    error instanceof Error &&
-    'code' in error &&
-    error.code === '23505' &&
-    'constraint' in error &&
-    error.constraint === 'one_change_per_node'
-  );
+  return error instanceof pg.DatabaseError && error.code === '23505' && error.constraint === 'one_change_per_node';
 }

@@ -6,7 +6,7 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
-import { json } from '../../db/json.ts';
+import { json } from '../../db/database.ts';
 import { PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
 import { sendUpgradeCommand, updateNodeBinaryVersion } from '../../testing/rollouts/single-steps.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';

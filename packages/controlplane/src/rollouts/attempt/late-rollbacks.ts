@@ -11,11 +11,12 @@ import { resolveIncidentOf } from '../../incidents/incident-service.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow } from '../store/rollout-row.ts';
+import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { evaluateAttemptEnd } from './attempt-end.ts';
+import { readRollout } from './latest-attempts.ts';
 import { loadEvidence, recordPreviousVersion } from './mark-node-failed.ts';
-import { type NodeStepSources, writeCommands } from './write-commands.ts';
+import { writeCommands } from './write-commands.ts';
 
-const INTERVAL_MS = 2_000;
 const ACTOR = 'system:late-rollbacks';
 
 interface News extends AttemptRef {
@@ -24,18 +25,16 @@ interface News extends AttemptRef {
 }
 
 /** Records rollbacks that failed and were finished later, by the agent once its disk was writable or by an operator. */
-export function lateRollbacks(db: Database, sources: NodeStepSources): Reconciler {
+export function lateRollbacks(db: Database, sources: TargetSources): Reconciler {
   return {
     name: 'late-rollbacks',
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
+    intervalMs: 2_000,
     run: () => takeLateRollbacks(db, sources),
   };
 }
 
 /** @returns how many results were read */
-export async function takeLateRollbacks(db: Database, sources: NodeStepSources): Promise<number> {
+export async function takeLateRollbacks(db: Database, sources: TargetSources): Promise<number> {
   const { rows } = await sql<News>`
     select c.id as "commandId", c.attempt_id as "attemptId", r.rollout_id as "rolloutId", r.node_id as "nodeId",
            r.attempt_count as attempt
@@ -57,8 +56,8 @@ export async function takeLateRollbacks(db: Database, sources: NodeStepSources):
   return rows.length;
 }
 
-async function takeResult(tx: Db, sources: NodeStepSources, ref: AttemptRef, row: RolloutNodeRow): Promise<void> {
-  const rollout = await tx.selectFrom('rollouts').selectAll().where('id', '=', ref.rolloutId).executeTakeFirstOrThrow();
+async function takeResult(tx: Db, sources: TargetSources, ref: AttemptRef, row: RolloutNodeRow): Promise<void> {
+  const rollout = await readRollout(tx, ref.rolloutId);
   const evidence = await loadEvidence(tx, ref, row, null);
   const commands = [evidence.upgrade, evidence.compensate, evidence.confirmation];
   if (commands.some((command) => command?.outcome === 'rolled_back')) {

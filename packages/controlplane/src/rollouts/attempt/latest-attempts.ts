@@ -1,6 +1,9 @@
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { isInFlight, type NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
+import { takeCommandResults } from '../../commands/attempt-commands.ts';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
 import type { Db } from '../../db/database.ts';
+import { takeCheckResults } from '../../health-checks/attempt-checks.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { lockRolloutNodes, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
 import type { Attempts } from './shared-step.ts';
@@ -47,4 +50,11 @@ export function hasEnded({ row }: Attempt): boolean {
 
 export function readRollout(tx: Db, rolloutId: string): Promise<RolloutRow> {
   return tx.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).executeTakeFirstOrThrow();
+}
+
+/** Records that the workflows have read their attempts' results, so that the sweep stops redelivering them. */
+export async function takeResults(db: Db, refs: readonly AttemptRef[]): Promise<void> {
+  const attempts = refs.map(attemptIdOf);
+  await takeCheckResults(db, attempts);
+  await takeCommandResults(db, attempts);
 }

@@ -13,8 +13,6 @@ export function maintenanceCleanup(db: Database, intervalMs = MAINTENANCE_CLEANU
   return {
     name: 'maintenance-cleanup',
     intervalMs,
-    wokenBy: null,
-    runs: 'leader',
     run: () => releaseForgotten(db),
   };
 }

@@ -1,12 +1,12 @@
 import { stripVTControlCharacters } from 'node:util';
-import { type ConfigDrift, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { type CommandResult, type ConfigDrift, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
+import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { isAbandoned } from '@hoodcloud/domain/rollout/decide/decide-next';
 import { type AgentCommandRow, findCommand, resultOf } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
-import type { Database, Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
+import { type Database, type Db, json } from '../../db/database.ts';
 import { findValidation } from '../../health-checks/attempt-checks.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { leaveMaintenance } from '../../nodes/node-transition.ts';
@@ -17,9 +17,11 @@ import { wantedVersion } from '../release/upgrade-command.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
 import { type AttemptEnd, type AttemptEvidence, type CommandEvidence, evaluateAttemptEnd } from './attempt-end.ts';
+import { readRollout, takeResults } from './latest-attempts.ts';
 import { priorState } from './node-upgrade-steps.ts';
-import { takeResults } from './take-results.ts';
-import { whatRuns } from './what-runs.ts';
+
+type Row = Pick<RolloutNodeRow, 'previous_version' | 'previous_installed_checksum'>;
+type Report = Pick<CommandResult, 'outcome' | 'installedChecksum' | 'runningChecksum'>;
 
 const ACTOR = 'system:rollout';
 /** The most that the column holds. */
@@ -43,7 +45,7 @@ export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error
 
 /** Ends the attempt of a locked row as `end` says. */
 export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow, end: AttemptEnd): Promise<void> {
-  const rollout = await tx.selectFrom('rollouts').selectAll().where('id', '=', ref.rolloutId).executeTakeFirstOrThrow();
+  const rollout = await readRollout(tx, ref.rolloutId);
   const downtime = await undoneDowntime(tx, ref);
   await transitionRolloutNode(tx, {
     ...ref,
@@ -185,4 +187,25 @@ async function raiseIncident(
     reason: withDirection(row, end.reason),
     actor: ACTOR,
   });
+}
+
+/**
+ * A sentence about what a failed attempt has left on the host. It rests on the agent's answer, because the latest
+ * heartbeat may be from before the failure.
+ * @param report the answer to the attempt's last command; null if there was none
+ */
+export function whatRuns(target: string, row: Row, report: Report | null): string {
+  if (report === null) return 'The agent has not reported what the node runs now.';
+  const { outcome, installedChecksum: installed, runningChecksum: running } = report;
+  if (outcome === Outcome.REFUSED) return 'The agent refused its last command and left the node as it was.';
+  if (installed === '') return 'The agent could not read what the node runs now.';
+  const previous = row.previous_installed_checksum;
+  const named = (checksum: string): string => {
+    if (previous === null) return checksum;
+    return bareSha256(checksum) === bareSha256(previous) ? (row.previous_version ?? 'the previous version') : target;
+  };
+  if (running === '') return `The node is down, with ${named(installed)} installed.`;
+  if (outcome === Outcome.COMPLETED) return `The node was started on ${named(installed)} and is not healthy.`;
+  if (running !== installed) return `The node runs ${named(running)}, with ${named(installed)} installed.`;
+  return `The node runs ${named(running)} now.`;
 }

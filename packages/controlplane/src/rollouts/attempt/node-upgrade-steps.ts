@@ -5,16 +5,15 @@ import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
 import { findCommand, findCommands } from '../../commands/attempt-commands.ts';
 import type { QueuedCommand } from '../../commands/command-store.ts';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
-import { inTransaction } from '../../db/in-transaction.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { type Db, databaseNow, inTransaction } from '../../db/database.ts';
+import { appendEvent, nodeSubject } from '../../events/append-event.ts';
 import { findValidations } from '../../health-checks/attempt-checks.ts';
 import { enterMaintenance, leaveMaintenanceTogether } from '../../nodes/node-transition.ts';
 import { wakeRolloutWithOthers } from '../../temporal/temporal-outbox.ts';
 import type { SentCommand } from '../../workflows/activity-types.ts';
 import { writePhases } from '../store/node-phases.ts';
 import { transitionRolloutNodes } from '../store/rollout-node-transition.ts';
+import type { TargetSources } from '../targets/evaluate-targets.ts';
 import {
   type Attempt,
   AttemptNotUnderWayError,
@@ -22,23 +21,14 @@ import {
   lockAttempts,
   readRollout,
   requireBegun,
+  takeResults,
 } from './latest-attempts.ts';
 import { type Attempts, groupsOf } from './shared-step.ts';
-import { takeResults } from './take-results.ts';
-import { isAwaited, type NodeStepSources, writeCommands } from './write-commands.ts';
+import { isAwaited, writeCommands } from './write-commands.ts';
 
 const ACTOR = 'system:rollout';
 /** Added to the row's deadline for the Temporal timeout, so that the row's deadline always expires first. */
 export const ROW_DECIDES_MARGIN_MS = 300_000;
-
-/** Another operation took the node after the pre-check. */
-export class NodeNotAvailableError extends DomainError {
-  constructor(nodeId: string) {
-    super('node_not_available', `Node ${nodeId} is in maintenance for another operation or is being terminated.`, {
-      nodeId,
-    });
-  }
-}
 
 /** By node id: the reason to record for a successful attempt. */
 async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise<Map<string, Reason>> {
@@ -57,7 +47,7 @@ async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise
 
 /**
  * Spec `UpdateNodeState`: enters maintenance, recording the owner and prior state, or leaves it. Idempotent.
- * @throws NodeNotAvailableError when another operation took a node after the pre-check
+ * @throws DomainError `node_not_available` when another operation took a node after the pre-check
  */
 export async function updateNodeState(
   db: Db,
@@ -78,7 +68,12 @@ export async function updateNodeState(
       // Once the command was sent the attempt must continue, because only its result shows what is on the host.
       const commands = await findCommands(tx, attempts.refs, 'UPGRADE');
       const unsent = open.find(({ row }) => !commands.has(row.node_id));
-      if (unsent) throw new NodeNotAvailableError(unsent.row.node_id);
+      if (unsent)
+        throw new DomainError(
+          'node_not_available',
+          `Node ${unsent.row.node_id} is in maintenance for another operation or is being terminated.`,
+          { nodeId: unsent.row.node_id },
+        );
       return;
     }
     const reasons = await healthCheckReasons(tx, open);
@@ -99,7 +94,7 @@ export async function priorState(db: Db, nodeId: string): Promise<NodeState> {
 /** Spec `SendUpgradeCommand`: writes a command once per attempt and operation; the insert notifies the gateways. */
 export async function sendUpgradeCommand(
   db: Db,
-  sources: NodeStepSources,
+  sources: TargetSources,
   attempts: Attempts,
   operation: AgentOperation,
 ): Promise<SentCommand[]> {
@@ -152,10 +147,7 @@ async function showRollingBack(tx: Db, { ref, row }: Attempt): Promise<void> {
   await writePhases(tx, new Map([[row.id, 'ROLLBACKING']]));
   await appendEvent(tx, {
     kind: 'node_upgrade_phase_changed',
-    subjectType: 'node',
-    subjectId: ref.nodeId,
-    rolloutId: ref.rolloutId,
-    nodeId: ref.nodeId,
+    ...nodeSubject(ref.nodeId, ref.rolloutId),
     actor: ACTOR,
     data: { from: row.upgrade_phase, to: 'ROLLBACKING', phase: 'ROLLBACKING' },
   });

@@ -2,12 +2,12 @@ import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isoTime } from '@hoodcloud/domain/time/iso-time';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
+import { readRollout } from './latest-attempts.ts';
 
 const ACTOR = 'system:rollout';
 
@@ -30,11 +30,7 @@ export async function failOfflineRollback(tx: Db, ref: AttemptRef): Promise<Reas
     .select(['name', 'last_heartbeat_at'])
     .where('id', '=', nodeId)
     .executeTakeFirstOrThrow();
-  const { target_version: version, recovery_plan: recoveryPlan } = await tx
-    .selectFrom('rollouts')
-    .select(['target_version', 'recovery_plan'])
-    .where('id', '=', rolloutId)
-    .executeTakeFirstOrThrow();
+  const { target_version: version, recovery_plan: recoveryPlan } = await readRollout(tx, rolloutId);
   const why = reason('agent_offline', { node: name, since: lastSeen === null ? 'ever' : isoTime(lastSeen.getTime()) });
   const facts = { error_message: messageOf(why) };
   await transitionRolloutNode(tx, { ...ref, from: 'in_progress', to: 'failed', reason: why, actor: ACTOR, facts });

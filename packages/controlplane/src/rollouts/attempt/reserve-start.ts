@@ -2,11 +2,11 @@ import { budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts'
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { selectAtStart } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
+import { scopedNodes } from '../store/batch-order-of.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 
 /**
@@ -43,7 +43,7 @@ export async function lockLimits(
   chains: ChainLimits,
   nodeIds: readonly string[],
 ): Promise<'none' | 'locked' | 'changed'> {
-  const nodes = await scopedNodes(db, nodeIds);
+  const nodes = [...(await scopedNodes(db, nodeIds)).values()];
   const names = await limitsOf(db, chains, nodes);
   if (names.length === 0) return 'none';
   await sql`select pg_advisory_xact_lock(hashtextextended(name, 0)) from unnest(${names}::text[]) as name`.execute(db);
@@ -64,13 +64,4 @@ async function limitsOf(db: Db, chains: ChainLimits, nodes: readonly ScopedNode[
     if (await chains.quorum?.(chain)) names.add(`quorum/${chain}`);
   }
   return [...names].sort();
-}
-
-async function scopedNodes(db: Db, nodeIds: readonly string[]): Promise<ScopedNode[]> {
-  const rows = await db
-    .selectFrom('nodes')
-    .select(['chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels'])
-    .where('id', '=', sql<string>`any(${nodeIds}::uuid[])`)
-    .execute();
-  return rows.map((row) => ({ ...row, labels: row.labels as ScopedNode['labels'] }));
 }

@@ -1,4 +1,4 @@
-import { batched } from '../../db/batched.ts';
+import { batched, groupBy } from '../../db/batched.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 
 /** Attempts of one rollout, each on a different node. */
@@ -64,11 +64,5 @@ export function sharedStep<Answer>(
 
 /** Groups items by a key, in the order of their first appearance. */
 export function groupsOf<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): [Item, ...Item[]][] {
-  const groups = new Map<unknown, [Item, ...Item[]]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item));
-    if (group) group.push(item);
-    else groups.set(keyOf(item), [item]);
-  }
-  return [...groups.values()];
+  return [...groupBy(items, keyOf).values()];
 }

@@ -10,8 +10,6 @@ export function silentHosts(db: Database): Reconciler {
   return {
     name: 'silent-hosts',
     intervalMs: 3_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (now) => {
       for (const rolloutId of await blockedRollouts(db, now)) await wakeRollout(db, rolloutId);
       // The node's workflow resumes the attempt. It has one run at a time, so the suspended run cannot act on the

@@ -5,8 +5,7 @@ import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
 import { enterMaintenance } from '../../nodes/node-transition.ts';
 import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { lockRolloutNodes, type RolloutRow } from '../store/rollout-row.ts';

@@ -1,7 +1,6 @@
 import { maySwapByItself } from '@hoodcloud/domain/fork/staging';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
-import { closeCommand } from '../../commands/attempt-commands.ts';
-import type { AwaitedRow } from '../../commands/awaited-row.ts';
+import { type AwaitedRow, closeCommand } from '../../commands/attempt-commands.ts';
 import type { Db } from '../../db/database.ts';
 import { closeValidation } from '../../health-checks/attempt-checks.ts';
 import { leaveMaintenance } from '../../nodes/node-transition.ts';

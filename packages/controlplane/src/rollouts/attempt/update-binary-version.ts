@@ -3,10 +3,8 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { type RawBuilder, sql } from 'kysely';
 import { findCommands, resultOf } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
-import type { Db } from '../../db/database.ts';
-import { inTransaction } from '../../db/in-transaction.ts';
-import { json } from '../../db/json.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { type Db, inTransaction, json } from '../../db/database.ts';
+import { appendEvent, nodeSubject } from '../../events/append-event.ts';
 import { findValidations, insertValidations, type ValidationRow } from '../../health-checks/attempt-checks.ts';
 import { type RolledOutVersion, writeRolledOutVersions } from '../../nodes/rolled-out-version.ts';
 import { heartbeatTimeoutMs } from '../../temporal/heartbeat-timeout.ts';
@@ -15,10 +13,16 @@ import { nodeWorkflowId } from '../../workflows/workflow-ids.ts';
 import { wantedVersion } from '../release/upgrade-command.ts';
 import { transitionRolloutNodes } from '../store/rollout-node-transition.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
-import { type Attempt, AttemptNotUnderWayError, lockAttempts, readRollout, requireBegun } from './latest-attempts.ts';
+import {
+  type Attempt,
+  AttemptNotUnderWayError,
+  lockAttempts,
+  readRollout,
+  requireBegun,
+  takeResults,
+} from './latest-attempts.ts';
 import { ROW_DECIDES_MARGIN_MS } from './node-upgrade-steps.ts';
 import type { Attempts } from './shared-step.ts';
-import { takeResults } from './take-results.ts';
 
 /** An attempt whose UPGRADE the agent has answered. */
 interface Answered extends Attempt {
@@ -85,10 +89,7 @@ async function reportOverwritten(tx: Db, ref: AttemptRef, drifts: readonly Confi
   for (const { path, places, firstWrite } of drifts.filter(({ overwritten }) => overwritten)) {
     await appendEvent(tx, {
       kind: 'config_drift_overwritten',
-      subjectType: 'node',
-      subjectId: ref.nodeId,
-      rolloutId: ref.rolloutId,
-      nodeId: ref.nodeId,
+      ...nodeSubject(ref.nodeId, ref.rolloutId),
       actor: 'system:agent',
       data: { path, places, attempt_id: attemptIdOf(ref), ...(firstWrite && { first_write: true }) },
     });

@@ -1,6 +1,6 @@
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { expect, it } from 'vitest';
-import { whatRuns } from './what-runs.ts';
+import { whatRuns } from './mark-node-failed.ts';
 
 const [OLD, NEW] = ['sha256:aa', 'sha256:bb'];
 const row = { previous_version: 'v1', previous_installed_checksum: OLD };

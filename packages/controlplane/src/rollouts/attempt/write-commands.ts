@@ -7,28 +7,21 @@ import { confirmationRunsSteps, rollbackHooks, type VendorHook } from '@hoodclou
 import { sql } from 'kysely';
 import { insertCommands, type QueuedCommand } from '../../commands/command-store.ts';
 import type { Db } from '../../db/database.ts';
-import { type PayloadCipher, PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
+import { PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
 import { nodeWorkflowId } from '../../workflows/workflow-ids.ts';
 import { type AttemptChanges, changesToRevert } from '../release/rollback-configs.ts';
 import { checkpointPolicyOf } from '../release/rollout-checkpoints.ts';
 import { storedHooks } from '../release/rollout-hooks.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../release/upgrade-command.ts';
-import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
 import { loadForksOfNodes } from '../snapshot/load-fork-positions.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
+import type { TargetSources } from '../targets/evaluate-targets.ts';
 
 const RESTORE_ON_WIRE = {
   required: DataRestore.REQUIRED,
   if_possible: DataRestore.IF_POSSIBLE,
   never: DataRestore.NEVER,
 } as const;
-
-export interface NodeStepSources {
-  readonly chains: ChainFiles;
-  readonly renderConfigs: RenderConfigs;
-  /** Encrypts command payloads; they are stored in plain text when it is absent. */
-  readonly payloads?: PayloadCipher;
-}
 
 /** A confirmation is awaited only if it may run hooks. */
 export function isAwaited(operation: AgentOperation, rollout: RolloutRow, row: RolloutNodeRow): boolean {
@@ -43,7 +36,7 @@ export function isAwaited(operation: AgentOperation, rollout: RolloutRow, row: R
  */
 export async function writeCommands(
   tx: Db,
-  sources: NodeStepSources,
+  sources: TargetSources,
   operation: AgentOperation,
   rollout: RolloutRow,
   rows: readonly RolloutNodeRow[],
@@ -109,7 +102,7 @@ async function hooksOfRollbacks(
 /** By node id: the configs that an upgrade writes or a rollback restores. */
 async function changesFor(
   tx: Db,
-  sources: NodeStepSources,
+  sources: TargetSources,
   rollout: RolloutRow,
   rows: readonly RolloutNodeRow[],
 ): Promise<Map<string, AttemptChanges>> {

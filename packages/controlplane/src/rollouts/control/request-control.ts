@@ -6,20 +6,17 @@ import { isFailure } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import { isSamePerson, SAME_PERSON_ADVICE } from '../../auth/same-person.ts';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
+import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
 import { type RolloutSignal, wakeRollout } from '../../temporal/temporal-outbox.ts';
 import type { RolloutSources } from '../create/prepare-rollout.ts';
 import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { newerRolloutOf, newerRolloutOfNode } from '../store/newer-rollouts.ts';
 import { ControlRefusedError } from '../store/rollout-errors.ts';
-import { followersOf, lockRollout, type RolloutRow } from '../store/rollout-row.ts';
+import { followersOf, insertControl, lockRollout, type RolloutRow } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
-import { insertControl } from '../store/rollout-updates.ts';
-import { stageAgain } from '../store/stage-again.ts';
-import type { TargetSources } from '../targets/evaluate-targets.ts';
-import { refuseWithoutTargets } from '../targets/start-targets.ts';
+import { stageAgain } from '../store/staging-state.ts';
+import { refuseWithoutTargets, type TargetSources } from '../targets/evaluate-targets.ts';
 import { requestRetry, skipNode } from './request-node-control.ts';
 import { acceptRollbackRisk } from './rollback-nodes.ts';
 
@@ -70,7 +67,7 @@ const SIGNALS: Readonly<Record<RolloutControlKind, RolloutSignal>> = {
 /**
  * Validates an operator's control against the current rows, stores it, applies its immediate effects and queues the
  * Temporal signal, all in the caller's transaction. The workflow derives the later effects from the rows.
- * @throws ControlRefusedError when it is not allowed now; NoEligibleNodesError for a start without eligible nodes
+ * @throws ControlRefusedError when it is not allowed now; FieldsError for a start without eligible nodes
  */
 export async function requestControl(tx: Db, sources: RolloutSources, order: ControlCall): Promise<void> {
   const rollout = await lockRollout(tx, order.rolloutId);
@@ -118,9 +115,7 @@ async function storeControl(tx: Db, order: ControlCall, snapshot: RolloutSnapsho
   });
   await appendEvent(tx, {
     kind: 'rollout_control_ordered',
-    subjectType: 'rollout',
-    subjectId: order.rolloutId,
-    rolloutId: order.rolloutId,
+    ...rolloutSubject(order.rolloutId),
     nodeId: order.nodeId ?? null,
     actor: order.actor,
     data: { ...order.terms, control: order.kind, reason: order.reason ?? null },

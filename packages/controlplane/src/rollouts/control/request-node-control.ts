@@ -1,7 +1,6 @@
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
 import { startNodeUpgrade } from '../../temporal/temporal-outbox.ts';
 import { suspendAttempt } from '../attempt/suspend-attempt.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';

@@ -6,8 +6,7 @@ import { rollbackOrder } from '@hoodcloud/domain/rollout/decide/decide-rollback'
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import { checkpointPolicyOf } from '../release/rollout-checkpoints.ts';
 import { loadCommandSettings } from '../release/upgrade-command.ts';

@@ -2,11 +2,9 @@ import type { RolloutOverrides } from '@hoodcloud/contracts/http/policies';
 import { type HeldRule, heldRules } from '@hoodcloud/domain/rollout/gates/start-gates';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { isSamePerson, SAME_PERSON_ADVICE } from '../../auth/same-person.ts';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
-import { appendEvent } from '../../events/append-event.ts';
-import { reasonView } from '../../http/reason-view.ts';
-import { timestamp } from '../../http/timestamps.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
+import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
+import { reasonView, timestamp } from '../../http/views.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
@@ -21,17 +19,6 @@ export class RuleHoldsNothingError extends DomainError {
   }
 }
 
-/** The override requires two people, and the same person sent it again. */
-export class SecondPersonNeededError extends DomainError {
-  constructor(rule: string, first: string, actor: string) {
-    super(
-      'second_person_needed',
-      `A second person is required: ${first} has already overridden ${rule}, and ${actor} counts as the same person. Someone else must confirm the override.${first === actor ? '' : ` ${SAME_PERSON_ADVICE}`}`,
-      { rule },
-    );
-  }
-}
-
 export interface OverrideRequest {
   readonly rolloutId: string;
   readonly rule: string;
@@ -42,7 +29,7 @@ export interface OverrideRequest {
 
 /**
  * Records an override of a rule until it expires, and wakes the rollout.
- * @throws RuleHoldsNothingError, SecondPersonNeededError
+ * @throws RuleHoldsNothingError, DomainError `second_person_needed`
  */
 export async function overrideRule(tx: Db, chains: ChainLimits, order: OverrideRequest): Promise<void> {
   const { rolloutId, rule, actor } = order;
@@ -65,9 +52,7 @@ export async function overrideRule(tx: Db, chains: ChainLimits, order: OverrideR
     .execute();
   await appendEvent(tx, {
     kind: 'rule_overridden',
-    subjectType: 'rollout',
-    subjectId: rolloutId,
-    rolloutId,
+    ...rolloutSubject(rolloutId),
     severity: 'warning',
     actor,
     data: { rule, reason: order.reason, expires_at: timestamp(expiresAt) },
@@ -84,7 +69,12 @@ async function refuseSamePerson(tx: Db, { rolloutId, rule, actor }: OverrideRequ
     .where('expires_at', '>', now)
     .execute();
   for (const first of standing) {
-    if (await isSamePerson(tx, first.actor, actor)) throw new SecondPersonNeededError(rule, first.actor, actor);
+    if (await isSamePerson(tx, first.actor, actor))
+      throw new DomainError(
+        'second_person_needed',
+        `A second person is required: ${first.actor} has already overridden ${rule}, and ${actor} counts as the same person. Someone else must confirm the override.${first.actor === actor ? '' : ` ${SAME_PERSON_ADVICE}`}`,
+        { rule },
+      );
   }
 }
 

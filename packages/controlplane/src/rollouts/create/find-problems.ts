@@ -3,6 +3,7 @@ import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-req
 import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { covers } from '@hoodcloud/domain/policy/policy-scope';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { type ArtifactKind, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { selectorText } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { certainRefusals } from '@hoodcloud/domain/rollout/validation/host-refusals';
@@ -12,6 +13,7 @@ import type { Db } from '../../db/database.ts';
 import { uploadProblems } from '../../stored-files/upload-problems.ts';
 import { countHostEdits } from '../release/release-spec.ts';
 import { downloadsOf, fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
+import type { ChainFiles } from '../snapshot/chain-facts.ts';
 import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import { batchOrderOf } from '../store/batch-order-of.ts';
 import type { ChainOwner } from '../store/chain-owner.ts';
@@ -19,7 +21,6 @@ import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { claimProblems, haltHeightProblems } from './fork-checks.ts';
 import { type ChainPower, unacknowledgedShare } from './power-shares.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
-import { stageProblems } from './stage-problems.ts';
 import type { FleetSurvey, PlannedNode } from './survey-fleet.ts';
 
 /** Every reason why the draft cannot become a rollout on this fleet. */
@@ -175,4 +176,37 @@ function brokenRules(draft: RolloutDraft, nodes: readonly PlannedNode[], activeO
 
 function ruledArtifacts({ upgrade }: RolloutDraft): RuledArtifact[] {
   return fieldsOf(targetArtifacts(upgrade)).map(({ field, artifact }) => ({ field, ...artifact }));
+}
+
+/** Validates the staging and activation options, and returns all errors at once. */
+async function stageProblems(chains: ChainFiles, { request, upgrade }: RolloutDraft): Promise<FieldError[]> {
+  const problems: FieldError[] = [];
+  const say = (field: string, code: string, message: string) => problems.push({ field, code, message });
+  if (request.stage && upgrade.binary_name === AGENT_BINARY_NAME) {
+    // The process that upgrades the agent outlives it and cannot see what the agent staged.
+    say('stage', 'stage_not_for_agent', 'An upgrade of the agent itself cannot be staged. Omit stage.');
+  }
+  if (request.activation === 'rollout') return problems;
+  const on = `activation ${request.activation}`;
+  if (!request.stage) say('stage', 'activation_needs_stage', `With ${on}, nodes must stage the upgrade. Set stage.`);
+  if (request.start_at_height === undefined) {
+    say('start_at_height', 'activation_needs_height', `With ${on}, a height is required. Set start_at_height.`);
+  }
+  if (request.strategy !== 'all_at_once') {
+    const message = `With ${on}, every node swaps at the height, so the strategy must be all_at_once.`;
+    say('strategy', 'activation_needs_all_at_once', message);
+  }
+  if (request.activation === 'plan' && upgrade.plan_name === undefined) {
+    say(
+      'upgrade_id',
+      'activation_needs_plan_name',
+      "A plan file is matched by the upgrade's name, which comes from a manifest. Set upgrade_id.",
+    );
+  }
+  const metric = await chains.heightMetric(request.chain_profile_id);
+  if (request.activation === 'height' && metric === null) {
+    const message = "The chain profile has no health.height_metric, which the agent needs to read its node's height.";
+    say('activation', 'activation_needs_height_metric', message);
+  }
+  return problems;
 }

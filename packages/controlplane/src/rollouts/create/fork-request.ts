@@ -2,22 +2,7 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { type Fork, forkText } from '@hoodcloud/domain/fork/fork';
 import type { ActivationMode } from '@hoodcloud/domain/fork/staging';
-import { DomainError } from '@hoodcloud/domain/state/errors';
-
-/** The schema cannot require `strategy`, because only the manifest shows whether it may be left out. */
-class StrategyMissingError extends DomainError {
-  readonly errors: readonly FieldError[] = [
-    {
-      field: 'body.strategy',
-      code: 'invalid_value',
-      message: 'Set a strategy (rolling, canary or all_at_once). Only a manifest with a fork implies one.',
-    },
-  ];
-
-  constructor() {
-    super('invalid_request', 'The request does not fit its schema; see errors.');
-  }
-}
+import { FieldsError } from '../store/rollout-errors.ts';
 
 function activationOf({ plan }: Fork): ActivationMode {
   return plan === null ? 'height' : 'plan';
@@ -33,7 +18,7 @@ export function forkOfRequest(
 
 /**
  * Applies the options that the manifest's fork implies. `forkProblems` reports conflicts with the request.
- * @throws StrategyMissingError when there is neither a fork nor a strategy
+ * @throws FieldsError when there is neither a fork nor a strategy
  */
 export function withFork(
   body: CreateRolloutBody & { node_type: string },
@@ -48,7 +33,11 @@ export function withFork(
       start_at_height: fork.height,
     };
   }
-  if (body.strategy === undefined) throw new StrategyMissingError();
+  if (body.strategy === undefined) {
+    const message = 'Set a strategy (rolling, canary or all_at_once). Only a manifest with a fork implies one.';
+    const errors = [{ field: 'body.strategy', code: 'invalid_value', message }];
+    throw new FieldsError('invalid_request', 'The request does not fit its schema; see errors.', errors);
+  }
   return { ...body, strategy: body.strategy };
 }
 

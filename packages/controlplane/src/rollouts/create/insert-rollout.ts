@@ -1,11 +1,10 @@
 import { optionsOf } from '@hoodcloud/contracts/http/rollout-options';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
-import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { type Db, json } from '../../db/database.ts';
+import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
 import { noteSeen } from '../release/release-trust.ts';
 import { batchOrderOf } from '../store/batch-order-of.ts';
-import { insertRolloutRow } from '../store/rollout-updates.ts';
+import { insertRolloutRow } from '../store/rollout-row.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
 
 /** A draft that has passed validation. */
@@ -88,9 +87,7 @@ export async function insertRollout(
   await noteSeen(tx, upgrade);
   await appendEvent(tx, {
     kind: 'rollout_created',
-    subjectType: 'rollout',
-    subjectId: id,
-    rolloutId: id,
+    ...rolloutSubject(id),
     actor,
     data: { chain_profile_id: request.chain_profile_id, target_version, strategy: request.strategy },
   });

@@ -5,19 +5,19 @@ import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
 import type { Claimant } from '@hoodcloud/domain/fork/chain-claim';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
 import { type ArtifactKind, artifactKindOf, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
+import { type RequiredStep, sourceRuleOf } from '@hoodcloud/domain/release/find/upgrade-path';
 import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
 import type { StoredConfigChange } from '../../config-rendering/stored-config-change.ts';
 import { trustRulesOf } from '../../manifests/chain-start.ts';
 import { ConfigFileNotFoundError, UnsafeNameError } from '../../manifests/config-dir.ts';
 import { claimantOf } from '../claim/claim-chain.ts';
-import { releaseProblems } from '../release/release-problems.ts';
+import { releaseSpecOf } from '../release/release-spec.ts';
 import { originProblems } from '../release/release-trust.ts';
 import { dutyQuestions, hookProblems } from '../release/rollout-hooks.ts';
-import { missingSignatures, targetArtifacts } from '../release/target-artifacts.ts';
+import { missingSignatures, releaseProblems, targetArtifacts } from '../release/target-artifacts.ts';
 import { withFork } from './fork-request.ts';
 import { aliasProblems, resolveAliases } from './request-aliases.ts';
 import { nodeTypeProblems, withNodeTypes } from './request-node-types.ts';
-import { withSourceRules } from './source-rules.ts';
 import { defineUpgrade, type RolloutFiles, type UpgradeFacts, type WantedChange } from './upgrade-definition.ts';
 
 /** A requested rollout with the manifest and defaults applied, and the errors found so far. */
@@ -154,4 +154,27 @@ export function claimantOfDraft(
     },
     nodeIds,
   );
+}
+
+/** Adds which versions the nodes must run. The rules are stored, so that later edits of the files do not affect them. */
+async function withSourceRules(
+  { manifests, chains }: RolloutFiles,
+  request: CreateRolloutBody,
+  upgrade: UpgradeFacts,
+  required: readonly RequiredStep[] = [],
+): Promise<UpgradeFacts> {
+  const { upgrade_id: upgradeId, source_version: source, upgrades_from: listed = [] } = request;
+  const { target_version: version, upgrades_from: own = [] } = upgrade;
+  // A manual request must name a source version even for a mixed fleet, so there it cannot mean a filter.
+  const named = upgradeId !== undefined && source !== undefined ? [source] : [];
+  if (version === null || [own, listed, named, required].every(({ length }) => length === 0)) return upgrade;
+  const known = (await manifests.list(request.chain_profile_id))
+    .filter(({ manifest }) => manifest.binary_name === upgrade.binary_name)
+    .map(({ manifest }) => ({ version: manifest.target_version, from: manifest.upgrades_from ?? [] }));
+  const lists = [own, ...[listed, named].filter(({ length }) => length > 0)];
+  const scheme = await chains.versionScheme(request.chain_profile_id, upgrade.binary_name);
+  const rules = lists.flatMap((from) => sourceRuleOf({ version, from }, known, required, scheme) ?? []);
+  return rules.length === 0
+    ? upgrade
+    : { ...upgrade, release_spec: { ...releaseSpecOf(upgrade), source_rules: rules } };
 }

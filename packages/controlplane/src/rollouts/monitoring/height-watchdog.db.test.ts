@@ -3,8 +3,8 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { type Insertable, sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { json } from '../../db/database.ts';
 import type { RolloutsTable } from '../../db/generated/tables.ts';
-import { json } from '../../db/json.ts';
 import { IDLE_AFTER_HEIGHT_MS, watchHeights } from './height-watchdog.ts';
 
 let database: MigratedDatabase;

@@ -2,11 +2,10 @@ import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
 import type { Reconciler } from '../../feature/feature.ts';
-import { storedReason, storedReasons } from '../../http/reason-view.ts';
+import { storedReason, storedReasons } from '../../http/views.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
-import { noteHeightsReached } from '../store/rollout-updates.ts';
+import { noteHeightsReached } from '../store/rollout-row.ts';
 
-const INTERVAL_MS = 15_000;
 /** How long a rollout may be idle after its height before an incident is opened. */
 export const IDLE_AFTER_HEIGHT_MS = 120_000;
 
@@ -14,9 +13,7 @@ export const IDLE_AFTER_HEIGHT_MS = 120_000;
 export function heightWatchdog(db: Database): Reconciler {
   return {
     name: 'height-watchdog',
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
+    intervalMs: 15_000,
     run: () => db.transaction().execute((tx) => watchHeights(tx)),
   };
 }
@@ -64,7 +61,6 @@ async function raise(db: Db, rollout: IdleRollout): Promise<void> {
   await openIncident(db, {
     category: 'height_passed',
     severity: 'critical',
-    nodeId: null,
     rolloutId: id,
     dedupeKey: `height_passed:${id}`,
     summary: `${chain} reached height ${height} at ${since}, and rollout ${id} has not started any node. ${why} Start or resume it, or cancel it.`,

@@ -1,45 +1,37 @@
 import { isEndedNode } from '@hoodcloud/domain/state/node-upgrade-status';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
-import type { Registry } from 'prom-client';
+import { Counter, Histogram, type Registry } from 'prom-client';
 import type { Database } from '../../db/database.ts';
+import { newestSeq } from '../../events/event-read-model.ts';
 import { EVENTS_PUBLISHED } from '../../events/event-relay.ts';
 import type { Reconciler } from '../../feature/feature.ts';
-import { type RolloutInstruments, rolloutInstruments } from './rollout-instruments.ts';
+import { leaderGauges, metricsLoop } from '../../telemetry/leader-metrics.ts';
+
+/** From a rolling restart of one small node to a fleet that goes node by node over a day. */
+const ROLLOUT_SECONDS = [30, 60, 300, 900, 3600, 4 * 3600, 24 * 3600];
+const NODE_SECONDS = [5, 15, 30, 60, 120, 300, 600, 1800];
+
+export type RolloutInstruments = ReturnType<typeof rolloutInstruments>;
 
 const BATCH = 1000;
-const INTERVAL_MS = 10_000;
 /** Each run recounts the nodes of all active rollouts, so it is paced for a scraper, not run for every event. */
 const REST_MS = 1_000;
-/** A process that has not run the reconciler for this long is no longer the leader. */
-const LEAD_IS_OVER_MS = 6 * INTERVAL_MS;
 /**
  * Updates counters from events and gauges from active rollouts. It runs only on the leader, so that sums over instances
  * are correct. Counters start from the moment this process became the leader.
  */
 export function rolloutMetrics(db: Database, registry: Registry): Reconciler {
-  // Created on the first run: features are composed once per role, and only one role may register the metrics.
-  let instruments: RolloutInstruments | null = null;
   let cursor: number | null = null;
-  let shownAt = 0;
-  const lead = () => Date.now() - shownAt < LEAD_IS_OVER_MS;
-  return {
-    name: 'rollout-metrics',
-    intervalMs: INTERVAL_MS,
-    wokenBy: EVENTS_PUBLISHED,
-    restMs: REST_MS,
-    runs: 'leader',
-    run: async () => {
-      instruments ??= rolloutInstruments(registry, lead);
-      cursor ??= await latestSeq(db);
-      const events = await endedSince(db, cursor);
-      for (const event of events) count(instruments, event);
-      cursor = events.at(-1)?.seq ?? cursor;
-      await showActive(db, instruments);
-      shownAt = Date.now();
-      return events.length === BATCH ? BATCH : 0;
-    },
-  };
+  const loop = metricsLoop('rollout-metrics', registry, rolloutInstruments, async (instruments) => {
+    cursor ??= await newestSeq(db);
+    const events = await endedSince(db, cursor);
+    for (const event of events) count(instruments, event);
+    cursor = events.at(-1)?.seq ?? cursor;
+    await showActive(db, instruments);
+    return events.length === BATCH ? BATCH : 0;
+  });
+  return { ...loop, wokenBy: EVENTS_PUBLISHED, restMs: REST_MS };
 }
 
 interface HistoryEvent {
@@ -50,14 +42,6 @@ interface HistoryEvent {
   /** The status that the event ended with. */
   readonly to: string | null;
   readonly seconds: number | null;
-}
-
-async function latestSeq(db: Database): Promise<number> {
-  const row = await db
-    .selectFrom('events')
-    .select(({ fn }) => fn.max('published_seq').as('seq'))
-    .executeTakeFirstOrThrow();
-  return row.seq ?? 0;
 }
 
 /** Status changes of rollouts and their nodes after a sequence number, with the time since each started. */
@@ -108,4 +92,53 @@ async function showActive(db: Database, { active, progress, phases }: RolloutIns
     progress.set({ chain, rollout_id: id }, total === 0 ? 0 : (total - pending) / total);
   }
   for (const { id, chain, phase, nodes } of inPhase) phases.set({ chain, rollout_id: id, phase: phase ?? '' }, nodes);
+}
+
+/**
+ * Spec "Prometheus Metrics": these names, types and labels.
+ * @param lead whether this process is the leader. A former leader stops exporting gauges, because its values are stale
+ * and the new leader exports the current ones
+ */
+export function rolloutInstruments(registry: Registry, lead: () => boolean = () => true) {
+  const registers = [registry];
+  const gauge = leaderGauges(registry, lead);
+  return {
+    rollouts: new Counter({
+      name: 'hoodcloud_rollout_total',
+      help: 'Finished rollouts, by final status.',
+      labelNames: ['chain', 'strategy', 'status'],
+      registers,
+    }),
+    rolloutSeconds: new Histogram({
+      name: 'hoodcloud_rollout_duration_seconds',
+      help: 'Duration of a rollout from start to finish.',
+      labelNames: ['chain', 'strategy', 'status'],
+      buckets: ROLLOUT_SECONDS,
+      registers,
+    }),
+    nodes: new Counter({
+      name: 'hoodcloud_rollout_node_upgrades_total',
+      help: 'Finished node upgrade attempts, by final status.',
+      labelNames: ['chain', 'status'],
+      registers,
+    }),
+    nodeSeconds: new Histogram({
+      name: 'hoodcloud_rollout_node_upgrade_duration_seconds',
+      help: 'Duration of a node upgrade attempt, including its health check.',
+      labelNames: ['chain', 'status'],
+      buckets: NODE_SECONDS,
+      registers,
+    }),
+    active: gauge('hoodcloud_rollout_active', ['chain'], 'Rollouts that are pending, running or paused.'),
+    progress: gauge(
+      'hoodcloud_rollout_progress',
+      ['chain', 'rollout_id'],
+      'Fraction of the nodes of an active rollout that have finished, from 0 to 1.',
+    ),
+    phases: gauge(
+      'hoodcloud_rollout_node_phase',
+      ['chain', 'rollout_id', 'phase'],
+      'Nodes of an active rollout by their phase.',
+    ),
+  };
 }

@@ -6,16 +6,13 @@ import { resolveIncident } from '../../incidents/incident-service.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { type OverdueStop, overdueStops } from '../store/overdue-stops.ts';
 
-const INTERVAL_MS = 2_000;
 const ACTOR = 'system:stop-watchdog';
 
 /** Keeps an incident open for every stop that exceeded its timeout. The agent never kills a node; an operator must. */
 export function stopWatchdog(db: Database): Reconciler {
   return {
     name: 'stop-watchdog',
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
+    intervalMs: 2_000,
     run: () => db.transaction().execute((tx) => watchStops(tx)),
   };
 }

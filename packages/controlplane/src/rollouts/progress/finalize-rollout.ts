@@ -6,7 +6,7 @@ import { loadControls } from '../snapshot/load-rollout-snapshot.ts';
 import { settleFollowers } from '../store/follower-rows.ts';
 import { recountRollout } from '../store/recount-rollout.ts';
 import { restateSkipped, skipNodes } from '../store/rollout-node-transition.ts';
-import { isFollower, lockRollout } from '../store/rollout-row.ts';
+import { isFollower, lockRollout, type RolloutNodeRow } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
 import { actorOf, reasonToRun } from './rollout-progress.ts';
 
@@ -25,7 +25,7 @@ export async function finalizeRollout(
     const rollout = await lockRollout(tx, rolloutId);
     if (rollout.status === status) return true;
     if (isFollower(rollout)) return false;
-    const retried = await skippedWithRetry(tx, rolloutId);
+    const retried = await nodeIdsWhere(tx, rolloutId, { status: 'skipped', status_reason: 'retry_by_operator' });
     // A retry requested since the last evaluation keeps the rollout open.
     if (status === 'completed' && retried.length > 0) return false;
     let from = rollout.status;
@@ -37,7 +37,8 @@ export async function finalizeRollout(
     }
     if (!canTransition(ROLLOUT_TRANSITIONS, from, status)) return false;
     const ofNodes = withoutSummary(reason);
-    await leaveOutPending(tx, rolloutId, ofNodes);
+    const pending = await nodeIdsWhere(tx, rolloutId, { status: 'pending' });
+    await skipNodes(tx, rolloutId, new Map(pending.map((nodeId) => [nodeId, ofNodes])), actorOf(ofNodes));
     for (const nodeId of retried) await restateSkipped(tx, { rolloutId, nodeId }, ofNodes, actorOf(reason));
     await recountRollout(tx, rollout);
     await settleFollowers(tx, rollout);
@@ -50,23 +51,7 @@ function withoutSummary({ code, params: { detail: _, ...params } }: Reason): Rea
   return { code, params };
 }
 
-async function skippedWithRetry(db: Db, rolloutId: string): Promise<string[]> {
-  const rows = await db
-    .selectFrom('rollout_nodes')
-    .select('node_id')
-    .where('rollout_id', '=', rolloutId)
-    .where('status', '=', 'skipped')
-    .where('status_reason', '=', 'retry_by_operator')
-    .execute();
-  return rows.map(({ node_id }) => node_id);
-}
-
-async function leaveOutPending(db: Db, rolloutId: string, reason: Reason): Promise<void> {
-  const rows = await db
-    .selectFrom('rollout_nodes')
-    .select('node_id')
-    .where('rollout_id', '=', rolloutId)
-    .where('status', '=', 'pending')
-    .execute();
-  await skipNodes(db, rolloutId, new Map(rows.map(({ node_id }) => [node_id, reason])), actorOf(reason));
+async function nodeIdsWhere(db: Db, rolloutId: string, columns: Partial<RolloutNodeRow>): Promise<string[]> {
+  const nodes = db.selectFrom('rollout_nodes').select('node_id').where('rollout_id', '=', rolloutId);
+  return (await nodes.where((eb) => eb.and(columns)).execute()).map(({ node_id }) => node_id);
 }

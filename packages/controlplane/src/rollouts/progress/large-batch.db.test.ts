@@ -5,8 +5,8 @@ import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit
 import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.ts';
-import { renderForNodes } from '../../config-rendering/render-for-nodes.ts';
-import { json } from '../../db/json.ts';
+import { renderForNodes } from '../../config-rendering/render-configs.ts';
+import { json } from '../../db/database.ts';
 import { appendEvents } from '../../events/append-event.ts';
 import { recordResult } from '../../gateway/messages/record-result.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';

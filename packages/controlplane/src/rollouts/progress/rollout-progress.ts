@@ -13,9 +13,8 @@ import type { NodeToRun, RolloutDecision } from '@hoodcloud/domain/rollout/snaps
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
-import type { Database, Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { type Database, type Db, databaseNow } from '../../db/database.ts';
+import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
 import type { NodeOffer, RolloutAnswer, SignalledControl } from '../../workflows/activity-types.ts';
 import { startStaged } from '../attempt/start-staged.ts';
 import { suspendAttempt } from '../attempt/suspend-attempt.ts';
@@ -26,9 +25,8 @@ import { nameNodesOf } from '../store/name-nodes.ts';
 import { offerNodes } from '../store/node-rows.ts';
 import { recountRollout } from '../store/recount-rollout.ts';
 import { requestRollbacks } from '../store/request-rollbacks.ts';
-import { isFollower, lockRollout, type RolloutRow } from '../store/rollout-row.ts';
+import { isFollower, lockRollout, type RolloutRow, writeDecision, writeReasonParams } from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
-import { writeDecision, writeReasonParams } from '../store/rollout-updates.ts';
 import { storeSignalledControls } from '../store/signalled-controls.ts';
 import { offerTakeovers } from '../store/takeovers.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
@@ -138,9 +136,9 @@ export function reasonToRun(rollout: Pick<RolloutRow, 'status'>, snapshot: Pick<
   return reason(code, { actor: control?.actor ?? 'system:rollout' });
 }
 
-/** The operator that a reason names, or the rollout itself. */
-export function actorOf({ code, params }: Reason): string {
-  return code.endsWith('_by_operator') && typeof params.actor === 'string' ? params.actor : 'system:rollout';
+/** The operator that a reason names, or the rollout or group itself. */
+export function actorOf({ code, params }: Reason, itself = 'system:rollout'): string {
+  return code.endsWith('_by_operator') && typeof params.actor === 'string' ? params.actor : itself;
 }
 
 /** Appends one event when an approval becomes due, so that approvers are notified, but not at every evaluation. */
@@ -151,9 +149,7 @@ async function reportApprovalIsDue(db: Db, rollout: RolloutRow, decision: Rollou
   if (!due || before?.reasons?.some(({ code }) => code === due.code)) return;
   await appendEvent(db, {
     kind: 'rollout_waiting_for_approval',
-    subjectType: 'rollout',
-    subjectId: rollout.id,
-    rolloutId: rollout.id,
+    ...rolloutSubject(rollout.id),
     reason: due,
     actor: 'system:rollout',
   });

@@ -7,7 +7,7 @@ import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { reasonView } from '../../http/reason-view.ts';
+import { reasonView } from '../../http/views.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
 import { listRolloutNodes } from './rollout-node-read-model.ts';

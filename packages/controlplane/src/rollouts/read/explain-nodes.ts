@@ -6,7 +6,7 @@ import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { wantsAttempt } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { attemptId, COMMAND_STATUSES } from '@hoodcloud/domain/state/agent-operation';
 import type { Db } from '../../db/database.ts';
-import { reasonView, storedReason, storedReasons } from '../../http/reason-view.ts';
+import { reasonView, storedReason, storedReasons } from '../../http/views.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';

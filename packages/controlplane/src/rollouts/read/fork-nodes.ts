@@ -1,16 +1,27 @@
 import type { ForkPosition } from '@hoodcloud/domain/fork/fork-position';
-import type { ForkNodeFacts } from '@hoodcloud/domain/fork/fork-readiness';
+import type { ForkNodeFacts, ForkReading } from '@hoodcloud/domain/fork/fork-readiness';
 import { compareBaseVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { storedReason } from '../../http/reason-view.ts';
+import { storedReason } from '../../http/views.ts';
 import { HEARTBEAT_MS, isOnline } from '../../nodes/liveness.ts';
+import { PEERS_OF_PART } from '../../nodes/node-readings.ts';
 import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
 import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { targetNodeIds } from '../targets/evaluate-targets.ts';
-import { loadForkReadings } from './fork-readings.ts';
+
+/** The protocol's `ConsensusVotes` as JSON, which writes 64-bit numbers as text. */
+interface StoredVotes {
+  readonly height: string;
+  readonly round: number;
+  readonly voted_power: string;
+  readonly total_power: string;
+  readonly own_vote?: boolean;
+}
+
+type Row = Omit<ForkReading, 'votes'> & { readonly id: string; readonly votes: StoredVotes | null };
 
 /** Last heartbeats are read for this many nodes, validators first. Each node sees the votes of the whole chain. */
 const READ_NODES = 200;
@@ -132,4 +143,26 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .orderBy('n.voting_power', (order) => order.desc().nullsLast())
       .orderBy('n.name')
   );
+}
+
+/** By node id: what the last heartbeat says about one component. Nodes without a heartbeat are absent. */
+async function loadForkReadings(
+  db: Db,
+  binaryName: string,
+  nodeIds: readonly string[],
+): Promise<Map<string, ForkReading>> {
+  const { rows } = await sql<Row>`
+    select n.id, coalesce(part ->> 'metrics_error', '') = '' as answers, ${PEERS_OF_PART} as peers,
+           part -> 'consensus_votes' as votes, (part ->> 'reference_height')::float8 as "referenceHeight"
+      from unnest(${[...nodeIds]}::uuid[]) as n(id),
+           lateral (select components from node_heartbeats where node_id = n.id order by received_at desc limit 1) h,
+           jsonb_array_elements(h.components) as part
+     where part ->> 'binary_name' = ${binaryName}`.execute(db);
+  return new Map(rows.map(({ id, votes, ...reading }) => [id, { ...reading, votes: votes && roundOf(votes) }]));
+}
+
+function roundOf(votes: StoredVotes): ForkReading['votes'] {
+  const [votedPower, totalPower] = [BigInt(votes.voted_power), BigInt(votes.total_power)];
+  if (totalPower === 0n || votedPower > totalPower) return null;
+  return { height: Number(votes.height), round: votes.round, votedPower, totalPower, ownVote: votes.own_vote ?? null };
 }

@@ -1,9 +1,9 @@
 import type { RolloutMetrics } from '@hoodcloud/contracts/http/rollout-history';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { timestampOrNull } from '../../http/timestamps.ts';
-import { PEERS_OF_PART } from '../../nodes/heartbeat-peers.ts';
+import { timestampOrNull } from '../../http/views.ts';
 import { chartIntervals } from '../../nodes/node-metrics.ts';
+import { PEERS_OF_PART } from '../../nodes/node-readings.ts';
 import { compareMemory } from './rollout-memory.ts';
 
 /** It bounds the work at 2,880 index lookups, for any number of nodes and any duration. */

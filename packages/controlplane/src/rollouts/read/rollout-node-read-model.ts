@@ -1,27 +1,22 @@
-import type { Page, PageQuery, ReasonView } from '@hoodcloud/contracts/common/fields';
-import type { RolloutNodeLogs, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { Page, ReasonView } from '@hoodcloud/contracts/common/fields';
+import {
+  type RolloutNodeListQuery,
+  type RolloutNodeLogs,
+  type RolloutNodeView,
+  rolloutNodeSchema,
+} from '@hoodcloud/contracts/http/rollout-node-views';
 import { failureClassOf } from '@hoodcloud/domain/attempt/failure-class';
 import { isFailure } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { AGENT_OPERATIONS, type AgentOperation } from '@hoodcloud/domain/state/agent-operation';
-import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
 import { sql } from 'kysely';
-import { containsText } from '../../db/contains-text.ts';
-import type { Db } from '../../db/database.ts';
+import { containsText, type Db } from '../../db/database.ts';
 import { decodeCursor, toPage } from '../../http/page-cursor.ts';
-import { storedReason, storedReasons } from '../../http/reason-view.ts';
-import { timestampOrNull } from '../../http/timestamps.ts';
+import { shownColumns, storedReason, storedReasons, timestampOrNull } from '../../http/views.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import { missedView } from '../../nodes/signing-view.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
 import { explainNodes } from './explain-nodes.ts';
-
-export interface RolloutNodeFilter extends PageQuery {
-  readonly status?: NodeUpgradeStatus | undefined;
-  readonly node_id?: readonly string[] | undefined;
-  readonly name?: string | undefined;
-  readonly batch?: number | undefined;
-}
 
 /** Nodes skipped at the start belong to no batch (-1) and come last. */
 const BATCH_ORDER = sql<number>`case when rn.batch_index < 0 then 2147483647 else rn.batch_index end`;
@@ -31,7 +26,7 @@ export async function listRolloutNodes(
   db: Db,
   chains: ChainLimits,
   rolloutId: string,
-  filter: RolloutNodeFilter,
+  filter: RolloutNodeListQuery,
 ): Promise<Page<RolloutNodeView>> {
   const page = idsOfPage(db, rolloutId, filter);
   const select = selectNodes(db, rolloutId).where('rn.id', 'in', page).orderBy(BATCH_ORDER).orderBy('n.name');
@@ -47,7 +42,7 @@ export async function listRolloutNodes(
 }
 
 /** Selects the page's rows first, because looking up commands and health checks for 10,000 rows is expensive. */
-function idsOfPage(db: Db, rolloutId: string, filter: RolloutNodeFilter) {
+function idsOfPage(db: Db, rolloutId: string, filter: RolloutNodeListQuery) {
   let select = db
     .selectFrom('rollout_nodes as rn')
     .innerJoin('nodes as n', 'n.id', 'rn.node_id')
@@ -147,38 +142,15 @@ export type RolloutNodeRow = Awaited<ReturnType<ReturnType<typeof selectNodes>['
 
 function nodeView(row: RolloutNodeRow, why: readonly ReasonView[], now: Date): RolloutNodeView {
   return {
-    rollout_id: row.rollout_id,
-    node_id: row.node_id,
-    node_name: row.node_name,
-    node_state: row.node_state,
+    ...shownColumns(rolloutNodeSchema, row),
     online: isOnline(row.last_heartbeat_at, now),
-    height: row.height,
-    batch_index: row.batch_index,
-    late: row.late,
-    status: row.status,
     status_reason: storedReason(row.status_reason, row.status_reason_params),
-    upgrade_phase: row.upgrade_phase,
-    phase_changed_at: timestampOrNull(row.phase_changed_at),
-    attempt_count: row.attempt_count,
-    attempt_direction: row.attempt_direction,
-    previous_version: row.previous_version,
-    previous_binary_url: row.previous_binary_url,
-    previous_checksum: row.previous_checksum,
-    installed_checksum: row.installed_checksum,
-    running_checksum: row.running_checksum,
-    current_checksum: row.current_checksum,
     command: commandView(row),
     staged: stagedView(row),
     health_reasons: storedReasons(row.health_reasons),
     why: [...why],
-    error_message: row.error_message,
     failure_class: isFailure(nodeFacts(row)) ? failureClassOf(row.status_reason, row.error_code) : null,
     late_result: row.late_result ?? null,
-    left_stopped: row.left_stopped,
-    started_at: timestampOrNull(row.started_at),
-    ended_at: timestampOrNull(row.ended_at),
-    duration_ms: row.duration_ms,
-    downtime_ms: row.downtime_ms,
     missed: missedView(row),
     watched_until: timestampOrNull(row.watch_until),
     regression: row.status === 'succeeded' && row.regressed_at ? (storedReasons([row.watch_reason])[0] ?? null) : null,

@@ -11,7 +11,7 @@ import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollo
 import { insertArmedFork, insertObservedRollout, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { json } from '../../db/json.ts';
+import { json } from '../../db/database.ts';
 import { ApiFixture, TEST_PROFILE } from '../../testing/http/api-fixture.ts';
 
 let api: ApiFixture;

@@ -1,37 +1,45 @@
-import type { Page, PageQuery } from '@hoodcloud/contracts/common/fields';
+import type { Page } from '@hoodcloud/contracts/common/fields';
+import type { RolloutBatchesView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { optionsOf } from '@hoodcloud/contracts/http/rollout-options';
-import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import {
+  type RolloutDetail,
+  type RolloutView,
+  type rolloutListQuerySchema,
+  rolloutSchema,
+} from '@hoodcloud/contracts/http/rollout-views';
 import { explainRollout } from '@hoodcloud/domain/explain/explain-rollout';
 import { nodeTypeFields, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
+import { sourceRefusal } from '@hoodcloud/domain/release/find/upgrade-path';
+import { batchRanges } from '@hoodcloud/domain/rollout/batching/batch-ranges';
 import { countedFailures } from '@hoodcloud/domain/rollout/decide/failure-threshold';
 import { isForced } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
-import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
 import { type Selectable, sql } from 'kysely';
+import type { z } from 'zod';
 import { configChangeView, parseConfigChanges } from '../../config-rendering/stored-config-change.ts';
 import type { Db } from '../../db/database.ts';
 import type { RolloutsTable } from '../../db/generated/tables.ts';
-import { isAfterCursor, toPage } from '../../http/page-cursor.ts';
-import { reasonView, storedReason, storedReasons } from '../../http/reason-view.ts';
-import { timestamp, timestampOrNull } from '../../http/timestamps.ts';
+import { newestFirst } from '../../http/page-cursor.ts';
+import { notFound, orNotFound } from '../../http/problem-error.ts';
+import { reasonView, shownColumns, storedReason, waitingView } from '../../http/views.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
 import type { ManifestReader } from '../../manifests/manifest-reader.ts';
 import { findDowngrades } from '../release/downgrades.ts';
+import { releaseSpecOf } from '../release/release-spec.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { storedBatchOrder } from '../store/batch-order-of.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
 import { newerRolloutOf } from '../store/newer-rollouts.ts';
 import { overdueStops } from '../store/overdue-stops.ts';
+import type { RolloutRow } from '../store/rollout-row.ts';
+import { selectTargets } from '../targets/target-groups.ts';
 import { findForkProgress } from './fork-progress.ts';
 import { legalControls, oneSilentNode } from './legal-controls.ts';
-import { loadSourceVersions } from './source-versions.ts';
 
-export interface RolloutFilter extends PageQuery {
-  readonly chain_profile_id?: string | undefined;
-  readonly status?: RolloutStatus | undefined;
-}
+type RolloutFilter = z.infer<typeof rolloutListQuerySchema>;
 
 export interface RolloutReadSources {
   readonly chains: ChainLimits & Pick<ChainFiles, 'versionScheme'>;
@@ -40,22 +48,10 @@ export interface RolloutReadSources {
 
 /** One page of rollouts, newest first. */
 export async function listRollouts(db: Db, filter: RolloutFilter): Promise<Page<RolloutView>> {
-  let select = db
-    .selectFrom('rollouts')
-    .selectAll()
-    .select(sql<string>`created_at::text`.as('created_at_text'))
-    .orderBy('created_at', 'desc')
-    .orderBy('id')
-    .limit(filter.limit + 1);
+  let select = db.selectFrom('rollouts').selectAll();
   if (filter.chain_profile_id) select = select.where('chain_profile_id', '=', filter.chain_profile_id);
   if (filter.status) select = select.where('status', '=', filter.status);
-  if (filter.cursor) select = select.where(isAfterCursor(filter.cursor));
-  return toPage(await select.execute(), filter.limit, rolloutView, (row) => [row.created_at_text, row.id]);
-}
-
-/** Whether there is such a rollout. */
-export async function rolloutExists(db: Db, id: string): Promise<boolean> {
-  return (await db.selectFrom('rollouts').select('id').where('id', '=', id).executeTakeFirst()) !== undefined;
+  return newestFirst(select, 'rollouts', filter, rolloutView, 'asc');
 }
 
 /** One rollout in full; null when there is none. */
@@ -99,62 +95,74 @@ async function manifestDrift(
 
 /** A rollout's row as the API shows it. */
 export function rolloutView(row: Selectable<RolloutsTable>): RolloutView {
+  // A single type is shown as `node_type` alone.
+  const { node_types: _, ...columns } = row;
   return {
-    id: row.id,
-    name: row.name,
-    group_id: row.group_id,
-    component_index: row.component_index,
-    chain_profile_id: row.chain_profile_id,
+    ...shownColumns(rolloutSchema, columns),
     ...nodeTypeFields(nodeTypesOf(row)),
-    upgrade_id: row.upgrade_id,
-    binary_name: row.binary_name,
-    source_version: row.source_version,
-    target_version: row.target_version,
-    artifact_kind: row.artifact_kind,
-    target_binary_url: row.target_binary_url,
-    target_binary_checksum: row.target_binary_checksum,
     artifacts: (row.artifacts ?? null) as RolloutView['artifacts'],
-    strategy: row.strategy,
     ...optionsOf(row),
     batch_order: storedBatchOrder(row.batch_order),
     failure_classes: row.failure_classes as RolloutView['failure_classes'],
-    health_wait_ms: row.health_wait_ms,
-    start_at_height: row.start_at_height,
-    start_at: timestampOrNull(row.start_at),
     windows: row.windows as RolloutView['windows'],
-    stage: row.stage,
-    activation: row.activation,
     config_changes: parseConfigChanges(row.config_changes).map(configChangeView),
-    drift_policy: row.drift_policy,
-    migration_type: row.migration_type,
-    recovery_plan: row.recovery_plan,
-    two_person_approval: row.two_person_approval,
-    start_approval: row.start_approval,
-    manifest_content_hash: row.manifest_content_hash,
-    status: row.status,
     status_reason: storedReason(row.status_reason, row.status_reason_params),
-    status_changed_at: timestamp(row.status_changed_at),
-    direction: row.direction,
-    total_nodes: row.total_nodes,
-    succeeded_nodes: row.succeeded_nodes,
-    failed_nodes: row.failed_nodes,
-    pending_nodes: row.pending_nodes,
-    skipped_nodes: row.skipped_nodes,
-    waiting: waiting(row.last_decision),
-    created_by: row.created_by,
-    created_at: timestamp(row.created_at),
-    started_at: timestampOrNull(row.started_at),
-    ended_at: timestampOrNull(row.ended_at),
+    waiting: waitingView(row.last_decision),
   };
 }
 
-/** `rollouts.last_decision` as `rollout-progress` writes it. */
-function waiting(column: unknown): RolloutView['waiting'] {
-  const decision = column as {
-    kind: NonNullable<RolloutView['waiting']>['kind'];
-    until?: string | null;
-    reasons?: unknown;
-  } | null;
-  if (decision === null) return null;
-  return { kind: decision.kind, until: decision.until ?? null, reasons: storedReasons(decision.reasons) };
+/** @throws ProblemError 404 */
+export async function rolloutById(db: Db, reads: RolloutReadSources, id: string): Promise<RolloutDetail> {
+  const rollout = await findRollout(db, reads, id);
+  if (!rollout) throw notFound('rollout', id);
+  return rollout;
+}
+
+/** @throws ProblemError 404 */
+export async function requireRollout(db: Db, id: string): Promise<void> {
+  orNotFound(await db.selectFrom('rollouts').select('id').where('id', '=', id).executeTakeFirst(), 'rollout', id);
+}
+
+/** The versions that a rollout's nodes ran before it, oldest first. Until it has nodes, those that its targets run. */
+async function loadSourceVersions(db: Db, rollout: RolloutRow): Promise<string[]> {
+  const rows =
+    rollout.targets_resolved_at === null
+      ? await db
+          .selectFrom('node_config_state')
+          .select('binary_version as version')
+          .distinct()
+          .where('node_id', 'in', selectTargets(db, rollout).select('n.id'))
+          .where('binary_name', '=', rollout.binary_name)
+          .where('binary_version', '<>', rollout.target_version)
+          .execute()
+      : await db
+          .selectFrom('rollout_nodes')
+          .select('previous_version as version')
+          .distinct()
+          .where('rollout_id', '=', rollout.id)
+          .where('status', '<>', 'skipped')
+          .execute();
+  const rules = releaseSpecOf(rollout).source_rules ?? [];
+  return rows
+    .flatMap(({ version }) => version ?? [])
+    .filter((version) => rules.every((rule) => sourceRefusal(version, rule) === null))
+    .sort((a, b) => compareVersions(a, b) ?? a.localeCompare(b));
+}
+
+/** How many nodes of each batch have which status; the nodes themselves are not read. */
+export async function findRolloutBatches(db: Db, rolloutId: string): Promise<RolloutBatchesView> {
+  const counts = await db
+    .selectFrom('rollout_nodes')
+    .select(['batch_index as batch', 'status', sql<number>`count(*)::int`.as('nodes')])
+    .where('rollout_id', '=', rolloutId)
+    .groupBy(['batch_index', 'status'])
+    .execute();
+  return {
+    items: batchRanges(counts).map(({ first, last, nodes, counts }) => ({
+      first_batch: first,
+      last_batch: last,
+      nodes,
+      counts: counts.map((count) => ({ ...count })),
+    })),
+  };
 }

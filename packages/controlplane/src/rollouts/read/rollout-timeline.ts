@@ -1,9 +1,8 @@
 import type { NodeTimeline, RolloutTimeline, RolloutTimelineQuery } from '@hoodcloud/contracts/http/rollout-history';
 import { sql } from 'kysely';
-import { containsText } from '../../db/contains-text.ts';
-import type { Db } from '../../db/database.ts';
+import { containsText, type Db } from '../../db/database.ts';
 import { decodeCursor, toPage } from '../../http/page-cursor.ts';
-import { timestamp, timestampOrNull } from '../../http/timestamps.ts';
+import { timestamp, timestampOrNull } from '../../http/views.ts';
 
 /** An attempt has at most eight phases, unless it is resumed again and again. */
 const MOST_PHASES = 32;

@@ -5,6 +5,7 @@ import type { CheckpointMode } from '@hoodcloud/domain/plan/checkpoint-policy';
 import type { ArtifactKind } from '@hoodcloud/domain/release/artifact-kind';
 import type { SourceRule } from '@hoodcloud/domain/release/find/upgrade-path';
 import type { ReleaseFile, ReleaseLayout } from '@hoodcloud/domain/release/target-artifact';
+import type { RolloutRow } from '../store/rollout-row.ts';
 
 /**
  * What a manifest says beyond its single download, as `rollouts.release_spec` stores it. Edits and arguments are lists,
@@ -61,4 +62,13 @@ export function releaseSpecOf({ release_spec }: WithReleaseSpec): ReleaseSpec {
 export function countHostEdits(release: WithReleaseSpec, onNodesOf?: ArtifactKind): number {
   const { config_edits = [], container_args } = releaseSpecOf(release);
   return config_edits.length + (container_args && onNodesOf !== 'file' ? 1 : 0);
+}
+
+/** The name that a node's plan file must have; null unless the rollout is activated by a plan. */
+export function planNameOf(
+  rollout: Pick<RolloutRow, 'activation' | 'plan_name' | 'release_name' | 'upgrade_id'>,
+): string | null {
+  if (rollout.activation !== 'plan') return null;
+  // Rollouts stored before `plan_name` existed fall back to their release name or upgrade id.
+  return rollout.plan_name ?? rollout.release_name ?? rollout.upgrade_id;
 }

@@ -1,7 +1,6 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import type { ChainRuntime } from '@hoodcloud/contracts/files/chain-runtime';
-import type { VendorHookFile } from '@hoodcloud/contracts/files/vendor-hook';
-import { MAX_HOOKS } from '@hoodcloud/contracts/files/vendor-hook';
+import { MAX_HOOKS, type VendorHookFile } from '@hoodcloud/contracts/files/vendor-hook';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';

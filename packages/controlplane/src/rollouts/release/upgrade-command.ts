@@ -51,17 +51,6 @@ const OPERATION_ON_WIRE: Readonly<Record<AgentOperation | StagingOperation, Oper
 /** Nothing waits for a confirmation or an unstage command, so the agent has a day to pick it up. */
 export const CONFIRM_WITHIN_MS = 24 * 3_600_000;
 
-/** The node cannot be rolled back because its previous version was never recorded. */
-export class NoPreviousVersionError extends DomainError {
-  constructor(nodeId: string) {
-    super(
-      'no_previous_version',
-      `No previous version of node ${nodeId} is recorded, so it cannot be rolled back. Create a rollout to the version you want instead.`,
-      { nodeId },
-    );
-  }
-}
-
 /** The action timeouts that this chain sets, in milliseconds. The others keep the specification's defaults. */
 export function budgetsOf(runtime: UpgradeSteps | null): Partial<ActionBudgets> {
   const seconds = runtime?.budgets ?? {};
@@ -128,7 +117,7 @@ export interface WantedVersion extends TargetArtifact {
 
 /**
  * The version an attempt leads to.
- * @throws NoPreviousVersionError for a rollback of a node whose version was never recorded
+ * @throws DomainError `no_previous_version` for a rollback of a node whose version was never recorded
  */
 export function wantedVersion(rollout: CommandRollout, row: CommandNode): WantedVersion {
   const previous = {
@@ -143,7 +132,12 @@ export function wantedVersion(rollout: CommandRollout, row: CommandNode): Wanted
     return { version: rollout.target_version, ...artifact, contents: contentsOf(artifact), installedChecksum };
   }
   const checksum = previous.checksum ?? previous.installedChecksum;
-  if (checksum === null) throw new NoPreviousVersionError(row.node_id);
+  if (checksum === null)
+    throw new DomainError(
+      'no_previous_version',
+      `No previous version of node ${row.node_id} is recorded, so it cannot be rolled back. Create a rollout to the version you want instead.`,
+      { nodeId: row.node_id },
+    );
   // Without a URL the agent finds the checksum among its kept backups.
   return {
     ...previous,

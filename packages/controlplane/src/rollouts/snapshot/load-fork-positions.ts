@@ -4,7 +4,7 @@ import type { ChainFacts } from '@hoodcloud/domain/health/chain-height';
 import type { FleetNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { planNameOf } from '../release/plan-name.ts';
+import { planNameOf } from '../release/release-spec.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 
 type Scheduled = Pick<RolloutRow, 'id' | 'binary_name' | 'start_at_height'>;

@@ -8,7 +8,7 @@ import {
 import type { FleetNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { planNameOf } from '../release/plan-name.ts';
+import { planNameOf } from '../release/release-spec.ts';
 import { checksumsOf } from '../release/release-trust.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { loadForkPositions } from './load-fork-positions.ts';

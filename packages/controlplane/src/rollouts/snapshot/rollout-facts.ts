@@ -3,7 +3,7 @@ import type { RolloutFacts, RolloutNodeFacts } from '@hoodcloud/domain/rollout/s
 import type { WeeklyWindow } from '@hoodcloud/domain/time/weekly-window';
 import type { Selectable } from 'kysely';
 import type { RolloutNodesTable, RolloutsTable } from '../../db/generated/tables.ts';
-import { planNameOf } from '../release/plan-name.ts';
+import { planNameOf } from '../release/release-spec.ts';
 
 /** The columns that a decision needs; logs, hashes and targets are not loaded. */
 export const NODE_FACTS = [

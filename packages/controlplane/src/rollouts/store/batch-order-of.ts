@@ -20,17 +20,8 @@ export function storedBatchOrder(column: unknown): BatchOrderView | null {
 export async function scopedNodes(db: Db, nodeIds: readonly string[]): Promise<Map<string, ScopedNode>> {
   const rows = await db
     .selectFrom('nodes')
-    .select(['id', 'chain_profile_id', 'node_type', 'labels'])
+    .select(['id', 'chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels'])
     .where('id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .execute();
-  return new Map(
-    rows.map((row) => [
-      row.id,
-      {
-        chainProfileId: row.chain_profile_id,
-        nodeType: row.node_type,
-        labels: row.labels as ScopedNode['labels'],
-      },
-    ]),
-  );
+  return new Map(rows.map(({ id, ...node }) => [id, node as ScopedNode]));
 }

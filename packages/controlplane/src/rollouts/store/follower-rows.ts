@@ -1,7 +1,6 @@
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
+import { type Db, json } from '../../db/database.ts';
 import { recountRollout } from './recount-rollout.ts';
 import { skipNodes } from './rollout-node-transition.ts';
 import { followersOf, type RolloutRow } from './rollout-row.ts';

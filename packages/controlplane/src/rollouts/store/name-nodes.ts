@@ -1,3 +1,4 @@
+import type { GroupDecision } from '@hoodcloud/domain/group/group-decision';
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import type { RolloutDecision } from '@hoodcloud/domain/rollout/snapshot/rollout-decision';
 import type { Db } from '../../db/database.ts';
@@ -25,7 +26,10 @@ export async function nameNodesIn(db: Db, reasons: readonly Reason[]): Promise<R
 }
 
 /** Applies `nameNodesIn` to every reason of a decision. */
-export async function nameNodesOf(db: Db, decision: RolloutDecision): Promise<RolloutDecision> {
+export async function nameNodesOf<Decision extends RolloutDecision | GroupDecision>(
+  db: Db,
+  decision: Decision,
+): Promise<Decision> {
   const [first] = 'reason' in decision ? await nameNodesIn(db, [decision.reason]) : [];
   const reasons = 'reasons' in decision ? await nameNodesIn(db, decision.reasons) : null;
   return { ...decision, ...(first && { reason: first }), ...(reasons && { reasons }) };

@@ -1,7 +1,6 @@
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
+import { type Db, json } from '../../db/database.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import type { RolloutNodeRow, RolloutRow } from './rollout-row.ts';
 

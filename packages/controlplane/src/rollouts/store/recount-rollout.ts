@@ -1,6 +1,6 @@
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
 type Counters = Pick<
@@ -22,29 +22,14 @@ export async function recountRollout(db: Db, rollout: RolloutRow): Promise<Rollo
            (count(*) filter (where status = 'skipped'))::int as skipped_nodes
       from rollout_nodes where rollout_id = ${rollout.id}`.execute(db);
   const counters = rows[0];
-  if (!counters || sameCounters(counters, rollout)) return rollout;
-  await db
-    .updateTable('rollouts')
-    .set({ ...counters })
-    .where('id', '=', rollout.id)
-    .execute();
+  if (!counters || Object.entries(counters).every(([name, count]) => rollout[name as keyof Counters] === count))
+    return rollout;
+  await db.updateTable('rollouts').set(counters).where('id', '=', rollout.id).execute();
   await appendEvent(db, {
     kind: 'rollout_progress',
-    subjectType: 'rollout',
-    subjectId: rollout.id,
-    rolloutId: rollout.id,
+    ...rolloutSubject(rollout.id),
     actor: 'system:rollout',
     data: { ...counters },
   });
   return { ...rollout, ...counters };
-}
-
-function sameCounters(a: Counters, b: Counters): boolean {
-  return (
-    a.total_nodes === b.total_nodes &&
-    a.succeeded_nodes === b.succeeded_nodes &&
-    a.failed_nodes === b.failed_nodes &&
-    a.pending_nodes === b.pending_nodes &&
-    a.skipped_nodes === b.skipped_nodes
-  );
 }

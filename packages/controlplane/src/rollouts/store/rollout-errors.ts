@@ -1,15 +1,21 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { DomainError } from '@hoodcloud/domain/state/errors';
-import type { RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 
-/** All the errors that prevent a rollout from being created. */
-export class RolloutRulesError extends DomainError {
+/** A refusal that lists each thing that is wrong. */
+export class FieldsError extends DomainError {
   readonly errors: readonly FieldError[];
 
-  constructor(errors: readonly FieldError[]) {
-    const what = errors.length === 1 ? 'a rule' : `${errors.length} rules`;
-    super('rollout_rules', `The rollout breaks ${what}; see errors.`);
+  constructor(code: string, message: string, errors: readonly FieldError[], details: DomainError['details'] = {}) {
+    super(code, message, details);
     this.errors = errors;
+  }
+}
+
+/** All the errors that prevent a rollout or group from being created. */
+export class RolloutRulesError extends FieldsError {
+  constructor(errors: readonly FieldError[], of: 'rollout' | 'group' = 'rollout') {
+    const what = errors.length === 1 ? 'a rule' : `${errors.length} rules`;
+    super(of === 'group' ? 'rollout_group_rules' : 'rollout_rules', `The ${of} breaks ${what}; see errors.`, errors);
   }
 }
 
@@ -23,21 +29,9 @@ export class RolloutActiveError extends DomainError {
   }
 }
 
-/** The control is not allowed in the rollout's current state. */
+/** The control is not allowed in the current state of the rollout or group. */
 export class ControlRefusedError extends DomainError {
-  constructor(control: RolloutControlKind, why: { readonly code: string; readonly message: string }) {
+  constructor(control: string, why: { readonly code: string; readonly message: string }) {
     super('control_refused', why.message, { control, reason: why.code });
-  }
-}
-
-/** Nothing to start: every node would be skipped. `errors` has each node's reason. */
-export class NoEligibleNodesError extends DomainError {
-  readonly errors: readonly FieldError[];
-
-  constructor(errors: readonly FieldError[]) {
-    const none = 'No node matches the chain, the node type and the node ids.';
-    const all = "No node can be upgraded; see errors for each one's reason.";
-    super('no_eligible_targets', errors.length === 0 ? none : all);
-    this.errors = errors;
   }
 }

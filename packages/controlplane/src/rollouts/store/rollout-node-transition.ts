@@ -8,10 +8,9 @@ import {
 import { assertTransition } from '@hoodcloud/domain/state/transition';
 import type { UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { sql, type UpdateObject } from 'kysely';
-import type { Db } from '../../db/database.ts';
+import { type Db, json } from '../../db/database.ts';
 import type { Tables } from '../../db/generated/tables.ts';
-import { json } from '../../db/json.ts';
-import { appendEvent, appendEvents } from '../../events/append-event.ts';
+import { appendEvent, appendEvents, nodeSubject } from '../../events/append-event.ts';
 
 export interface RolloutNodeTransition {
   readonly rolloutId: string;
@@ -78,10 +77,7 @@ export async function restateSkipped(
   if (!row || reason.code === 'retry_by_operator') return;
   await appendEvent(db, {
     kind: 'node_upgrade_skipped',
-    subjectType: 'node',
-    subjectId: nodeId,
-    rolloutId,
-    nodeId,
+    ...nodeSubject(nodeId, rolloutId),
     reason,
     actor,
     data: { from: 'skipped', to: 'skipped', phase: null, attempt: row.attempt_count, direction: row.attempt_direction },
@@ -133,10 +129,7 @@ export async function transitionRolloutNodes(
     db,
     rows.map((row) => ({
       kind: eventKind(change.to),
-      subjectType: 'node',
-      subjectId: row.node_id,
-      rolloutId: change.rolloutId,
-      nodeId: row.node_id,
+      ...nodeSubject(row.node_id, change.rolloutId),
       reason: reasons.get(row.node_id) ?? null,
       actor: change.actor,
       data: {

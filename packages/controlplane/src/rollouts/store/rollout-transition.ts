@@ -8,9 +8,8 @@ import {
 } from '@hoodcloud/domain/state/rollout-status';
 import { assertTransition } from '@hoodcloud/domain/state/transition';
 import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { type Db, json } from '../../db/database.ts';
+import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
 import { wakeGroup, wakeRollout } from '../../temporal/temporal-outbox.ts';
 import { releaseChain } from './chain-owner.ts';
 import { followersOf } from './rollout-row.ts';
@@ -57,10 +56,8 @@ export async function transitionRollout(db: Db, change: RolloutTransition): Prom
   if (row.group_id === null) await keepChainOwner(db, row.chain_profile_id, change);
   else await wakeGroup(db, row.group_id);
   await appendEvent(db, {
-    kind: eventKind(change, row.direction),
-    subjectType: 'rollout',
-    subjectId: row.id,
-    rolloutId: row.id,
+    kind: eventKind(change),
+    ...rolloutSubject(row.id),
     reason: change.reason,
     actor: change.actor,
     data: { from: change.from, to: change.to, direction: row.direction },
@@ -84,22 +81,10 @@ async function keepChainOwner(db: Db, chainProfileId: string, change: RolloutTra
   }
 }
 
-function eventKind(change: RolloutTransition, direction: RolloutDirection): EventKind {
-  switch (change.to) {
-    case 'running':
-      if (change.direction === 'rollback') return 'rollback_initiated';
-      return change.from === 'pending' ? 'rollout_started' : 'rollout_resumed';
-    case 'paused':
-      return 'rollout_paused';
-    case 'completed':
-      return 'rollout_completed';
-    case 'failed':
-      return 'rollout_failed';
-    case 'canceled':
-      return 'rollout_canceled';
-    case 'rolled_back':
-      return 'rollback_completed';
-    case 'pending':
-      throw new Error(`no event for a rollout that becomes pending (${direction})`);
-  }
+function eventKind({ from, to, direction }: RolloutTransition): EventKind {
+  if (to === 'pending') throw new Error('no rollout becomes pending');
+  if (to === 'rolled_back') return 'rollback_completed';
+  if (to !== 'running') return `rollout_${to}`;
+  if (direction === 'rollback') return 'rollback_initiated';
+  return from === 'pending' ? 'rollout_started' : 'rollout_resumed';
 }

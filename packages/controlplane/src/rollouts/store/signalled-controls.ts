@@ -1,6 +1,6 @@
 import { CONTROL_LEGAL_IN } from '@hoodcloud/domain/state/rollout-control';
 import type { Db } from '../../db/database.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
 import type { SignalledControl } from '../../workflows/activity-types.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
@@ -37,9 +37,7 @@ export async function storeSignalledControls(
     if (!stored) continue;
     await appendEvent(db, {
       kind: 'rollout_control_ordered',
-      subjectType: 'rollout',
-      subjectId: rollout.id,
-      rolloutId: rollout.id,
+      ...rolloutSubject(rollout.id),
       actor: ACTOR,
       data: { control: kind },
     });

@@ -1,7 +1,7 @@
 import { STAGE_AGAIN_MS } from '@hoodcloud/domain/fork/staging';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { json } from '../../db/json.ts';
+import { json } from '../../db/database.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';
 import { sendStageCommands } from '../../staging/send-stage-commands.ts';
 import { takeStagingResults } from '../../staging/staging-results.ts';

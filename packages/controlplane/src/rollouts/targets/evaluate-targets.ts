@@ -1,3 +1,4 @@
+import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import {
   type Eligibility,
   evaluateEligibility,
@@ -5,6 +6,7 @@ import {
   type RolloutTargetFacts,
 } from '@hoodcloud/domain/node/eligibility';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
+import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { artifactKindOf } from '@hoodcloud/domain/release/artifact-kind';
 import {
@@ -19,6 +21,8 @@ import { countHostEdits, releaseSpecOf } from '../release/release-spec.ts';
 import { fieldsOf, type NamedArtifacts, targetArtifacts } from '../release/target-artifacts.ts';
 import { capabilitiesFor, loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles, RenderConfigs } from '../snapshot/chain-facts.ts';
+import { nameNodesIn } from '../store/name-nodes.ts';
+import { FieldsError } from '../store/rollout-errors.ts';
 import { followersOf } from '../store/rollout-row.ts';
 import {
   type FactsQuery,
@@ -143,4 +147,33 @@ async function evaluateComponent(
     };
     return { facts, eligibility: evaluateEligibility(facts, target) };
   });
+}
+
+/**
+ * Rejects a start without eligible nodes. They are evaluated again when the workflow resolves the targets.
+ * @throws FieldsError with each node's reason
+ */
+export async function refuseWithoutTargets(
+  db: Db,
+  sources: TargetSources,
+  rollout: TargetSpec,
+  now: number,
+): Promise<void> {
+  const evaluated = await evaluateAllTargets(db, sources, rollout, now);
+  if (evaluated.some(({ eligibility }) => eligibility.kind === 'eligible')) return;
+  const skipped = evaluated.flatMap(({ facts, eligibility }) =>
+    eligibility.kind === 'skipped' ? [{ name: facts.name, reason: eligibility.reason }] : [],
+  );
+  const reasons = await nameNodesIn(
+    db,
+    skipped.map(({ reason }) => reason),
+  );
+  const errors: FieldError[] = skipped.map(({ name, reason }, index) => ({
+    field: name,
+    code: reason.code,
+    message: messageOf(reasons[index] ?? reason),
+  }));
+  const none = 'No node matches the chain, the node type and the node ids.';
+  const all = "No node can be upgraded; see errors for each one's reason.";
+  throw new FieldsError('no_eligible_targets', errors.length === 0 ? none : all, errors);
 }

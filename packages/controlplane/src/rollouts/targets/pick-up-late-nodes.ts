@@ -3,7 +3,7 @@ import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { isLate, lateBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { appendEvent } from '../../events/append-event.ts';
+import { appendEvent, nodeSubject } from '../../events/append-event.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import { scopedNodes, storedBatchOrder } from '../store/batch-order-of.ts';
 import { deleteNodeRows, writeNodeReason } from '../store/node-rows.ts';
@@ -94,10 +94,7 @@ async function report(tx: Db, rolloutId: string, nodeId: string, came: Came, bat
   await writeNodeReason(tx, { rolloutId, nodeId }, why);
   await appendEvent(tx, {
     kind: 'node_upgrade_picked_up',
-    subjectType: 'node',
-    subjectId: nodeId,
-    rolloutId,
-    nodeId,
+    ...nodeSubject(nodeId, rolloutId),
     reason: why,
     actor: 'system:rollout',
     data: { batch },

@@ -3,7 +3,7 @@ import { countedDatabase } from '@hoodcloud/testkit/counted-database';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { json } from '../../db/json.ts';
+import { json } from '../../db/database.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
 import { lockRollout } from '../store/rollout-row.ts';
 import { insertRows } from '../store/target-rows.ts';

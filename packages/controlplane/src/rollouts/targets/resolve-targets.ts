@@ -1,13 +1,11 @@
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { planBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { sql } from 'kysely';
-import type { Database, Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Database, type Db, databaseNow } from '../../db/database.ts';
 import { storedBatchOrder } from '../store/batch-order-of.ts';
 import { settleFollowers } from '../store/follower-rows.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
-import { lockRollout } from '../store/rollout-row.ts';
-import { noteTargetsResolved } from '../store/rollout-updates.ts';
+import { lockRollout, noteTargetsResolved } from '../store/rollout-row.ts';
 import { insertRows } from '../store/target-rows.ts';
 import { evaluateAllTargets, type TargetSources } from './evaluate-targets.ts';
 import { selectHostComponents } from './select-host-components.ts';

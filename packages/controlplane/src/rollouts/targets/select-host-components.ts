@@ -1,11 +1,9 @@
 import { needsNoChange } from '@hoodcloud/domain/node/eligibility';
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
-import type { Db } from '../../db/database.ts';
-import { databaseNow } from '../../db/database-clock.ts';
+import { type Db, databaseNow } from '../../db/database.ts';
 import { writeHostRollouts } from '../store/follower-rows.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
-import { followersOf, isLeader, lockRolloutNodes, type RolloutRow } from '../store/rollout-row.ts';
-import { noteTargetsResolved } from '../store/rollout-updates.ts';
+import { followersOf, isLeader, lockRolloutNodes, noteTargetsResolved, type RolloutRow } from '../store/rollout-row.ts';
 import { insertRows, refreshPreviousVersions } from '../store/target-rows.ts';
 import { evaluateTargets, type TargetSources } from './evaluate-targets.ts';
 

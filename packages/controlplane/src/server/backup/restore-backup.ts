@@ -1,8 +1,8 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { hasEmbeddedDatabase, inUse, postgresFolder, readState, tryLock } from '../../dev/data-directory.ts';
-import { PostgresServer, runningPostgresUrl } from '../../dev/postgres-server.ts';
+import { hasEmbeddedDatabase, inUse, postgresFolder, readState, tryLock } from '../../embedded/data-directory.ts';
+import { PostgresServer, runningPostgresUrl } from '../../embedded/postgres-server.ts';
 import { hostAndPort } from '../../telemetry/status-server.ts';
 import { advertisedNames } from '../gateway-identity.ts';
 import { makeDataDirectory } from '../private-directory.ts';

@@ -1,7 +1,7 @@
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { hasEmbeddedDatabase, inUse, postgresFolder, readState, tryLock } from '../../dev/data-directory.ts';
-import { PostgresServer, runningPostgresUrl } from '../../dev/postgres-server.ts';
+import { hasEmbeddedDatabase, inUse, postgresFolder, readState, tryLock } from '../../embedded/data-directory.ts';
+import { PostgresServer, runningPostgresUrl } from '../../embedded/postgres-server.ts';
 import { SETTINGS_FILE, type ServerConfig } from '../server-config.ts';
 import { FILES, TABLES, writeArchive } from './backup-archive.ts';
 import { BackupError } from './backup-error.ts';

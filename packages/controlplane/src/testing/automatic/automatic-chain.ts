@@ -6,7 +6,7 @@ import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import { automaticUpgrades } from '../../auto-upgrades/automatic-loop.ts';
 import type { AutomaticSources } from '../../auto-upgrades/start-upgrade.ts';
 import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.ts';
-import { renderForNodes } from '../../config-rendering/render-for-nodes.ts';
+import { renderForNodes } from '../../config-rendering/render-configs.ts';
 import type { Logger, Reconciler } from '../../feature/feature.ts';
 import { ChainFiles } from '../../manifests/chain-files.ts';
 import { FileReader } from '../../manifests/file-reader.ts';

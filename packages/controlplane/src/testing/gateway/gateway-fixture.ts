@@ -7,7 +7,7 @@ import { insertNode, insertRollout, insertRolloutNode, type NodeRow } from '@hoo
 import type { Database } from '../../db/database.ts';
 import { Notifications } from '../../db/notifications.ts';
 import { type Gateway, type GatewayOptions, startGateway } from '../../gateway/gateway.ts';
-import { newAgentCredential } from '../../nodes/agent-secret.ts';
+import { newAgentCredential } from '../../nodes/agent-credentials.ts';
 import { WireAgent } from './wire-agent.ts';
 
 /** A log that keeps its lines for tests to look at. */

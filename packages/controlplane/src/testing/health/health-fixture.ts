@@ -5,7 +5,7 @@ import { type ComponentReportSchema, ComponentReportSchema as Report } from '@ho
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode, type NodeRow } from '@hoodcloud/testkit/rows';
 import type { Database } from '../../db/database.ts';
-import { json } from '../../db/json.ts';
+import { json } from '../../db/database.ts';
 import type { Evaluation } from '../../health/chain-evaluator.ts';
 import type { ChainHealth } from '../../health/chain-health.ts';
 

@@ -17,10 +17,10 @@ import { approvalRoutes } from '../../approvals/approval-routes.ts';
 import { accessRoutes } from '../../auth/access-routes.ts';
 import { apiKeyAuthenticator, createApiKey } from '../../auth/api-keys.ts';
 import type { Authenticator } from '../../auth/dual-auth-middleware.ts';
-import { chainsFeature } from '../../chains/chains-feature.ts';
+import { chainsFeature } from '../../chains/chain-routes.ts';
 import type { SourceSettings } from '../../config/config.ts';
 import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.ts';
-import { renderForNodes } from '../../config-rendering/render-for-nodes.ts';
+import { renderForNodes } from '../../config-rendering/render-configs.ts';
 import type { Database } from '../../db/database.ts';
 import { Notifications } from '../../db/notifications.ts';
 import { chainsFromPresets } from '../../enrollment/chain-from-presets.ts';
@@ -180,25 +180,25 @@ function featuresOf(
   const plans = { renderer, probeArtifact: probeHere, ...(hostWaitMs && { hostWaitMs }) };
   const sources = { files: { chains, manifests, manualRollouts }, targets, plans };
   return [
-    { name: 'auth', routes: accessRoutes(db) },
-    { name: 'policies', routes: policyRoutes(db) },
-    { name: 'overrides', routes: overrideRoutes(db, chains) },
-    { name: 'nodes', routes: nodeRoutes(db, chains) },
-    { name: 'enrollment', routes: enrollmentRoutes(db, chainsFromPresets(chains)) },
-    { name: 'upcoming-outputs', routes: feedRoutes(db) },
-    { name: 'uploads', routes: uploadRoutes(db, chains) },
-    { name: 'agent-upgrades', routes: agentRoutes(db) },
-    { name: 'approvals', routes: approvalRoutes(db) },
-    { name: 'overview', routes: overviewRoutes(db, chains) },
+    { name: 'auth', routes: (api) => accessRoutes(api, db) },
+    { name: 'policies', routes: (api) => policyRoutes(api, db) },
+    { name: 'overrides', routes: (api) => overrideRoutes(api, db, chains) },
+    { name: 'nodes', routes: (api) => nodeRoutes(api, db, chains) },
+    { name: 'enrollment', routes: (api) => enrollmentRoutes(api, db, chainsFromPresets(chains)) },
+    { name: 'upcoming-outputs', routes: (api) => feedRoutes(api, db) },
+    { name: 'uploads', routes: (api) => uploadRoutes(api, db, chains) },
+    { name: 'agent-upgrades', routes: (api) => agentRoutes(api, db) },
+    { name: 'approvals', routes: (api) => approvalRoutes(api, db) },
+    { name: 'overview', routes: (api) => overviewRoutes(api, db, chains) },
     chainsFeature({ db, chains, snapshots }, 0, manualRollouts),
-    { name: 'incidents', routes: incidentRoutes(db) },
-    { name: 'rollouts', routes: rolloutRoutes({ db, sources, reads: { chains, manifests } }) },
-    { name: 'rollout-plans', routes: planRoutes({ db, sources, reads: { chains, manifests } }) },
-    { name: 'notifications', routes: notificationRoutes(db) },
-    { name: 'rollout-groups', routes: groupRoutes({ db, sources }) },
+    { name: 'incidents', routes: (api) => incidentRoutes(api, db) },
+    { name: 'rollouts', routes: (api) => rolloutRoutes(api, { db, sources, reads: { chains, manifests } }) },
+    { name: 'rollout-plans', routes: (api) => planRoutes(api, { db, sources, reads: { chains, manifests } }) },
+    { name: 'notifications', routes: (api) => notificationRoutes(api, db) },
+    { name: 'rollout-groups', routes: (api) => groupRoutes(api, { db, sources }) },
     upcomingFeature({ db, log }, sources.files),
     internetSourcesFeature({ db, log }, sources.files, sourceSettings),
-    { name: 'events', routes: eventRoutes({ db, notifications, log }) },
+    { name: 'events', routes: (api) => eventRoutes(api, { db, notifications, log }) },
   ];
 }
 

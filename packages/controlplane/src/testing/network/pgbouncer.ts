@@ -2,8 +2,8 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { ChildServer, freePort } from '../../dev/child-server.ts';
-import { postgresUser } from '../../dev/postgres-binaries.ts';
+import { ChildServer, freePort } from '../../embedded/child-server.ts';
+import { postgresUser } from '../../embedded/postgres-binaries.ts';
 
 export interface PgBouncer {
   /** The given URL, through PgBouncer. */

@@ -4,6 +4,7 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import type { Insertable } from 'kysely';
 import type { Database } from '../../db/database.ts';
+import { json } from '../../db/database.ts';
 import type {
   AgentCommandsTable,
   EventsTable,
@@ -11,8 +12,7 @@ import type {
   RolloutNodesTable,
   RolloutsTable,
 } from '../../db/generated/tables.ts';
-import { json } from '../../db/json.ts';
-import type { EventConsumers } from '../../retention/event-readers.ts';
+import type { EventConsumers } from '../../retention/event-pruning.ts';
 import { retention } from '../../retention/retention-loop.ts';
 
 export const KEEP: Keep = {

@@ -4,12 +4,12 @@ import * as steps from '../../rollouts/attempt/node-upgrade-steps.ts';
 import * as preCheck from '../../rollouts/attempt/pre-check-node.ts';
 import type { Attempts } from '../../rollouts/attempt/shared-step.ts';
 import * as version from '../../rollouts/attempt/update-binary-version.ts';
-import type { NodeStepSources } from '../../rollouts/attempt/write-commands.ts';
+import type { TargetSources } from '../../rollouts/targets/evaluate-targets.ts';
 import type { AttemptRef, NextHealthCheck, PreCheck, SentCommand } from '../../workflows/activity-types.ts';
 
 // The steps of `UpgradeNodeWorkflow` for one node, each call in a transaction of its own.
 
-export function preCheckNode(db: Database, sources: NodeStepSources, ref: AttemptRef): Promise<PreCheck> {
+export function preCheckNode(db: Database, sources: TargetSources, ref: AttemptRef): Promise<PreCheck> {
   return only(preCheck.preCheckNode(db, sources, alone(ref)));
 }
 
@@ -19,7 +19,7 @@ export function updateNodeState(db: Database, ref: AttemptRef, to: 'maintenance'
 
 export function sendUpgradeCommand(
   db: Database,
-  sources: NodeStepSources,
+  sources: TargetSources,
   ref: AttemptRef,
   operation: AgentOperation,
 ): Promise<SentCommand> {

@@ -1,11 +1,11 @@
 import { fastify } from 'fastify';
 import type { Registry } from 'prom-client';
-import '../../events/nats-publication.ts';
+import '../../events/nats-publisher.ts';
 import '../../gateway/messages/gateway-metrics.ts';
-import { countRequests } from '../../api/request-metrics.ts';
+import { countRequests } from '../../api/operations-routes.ts';
 import '../../notifications/notification-metrics.ts';
 import '../../retention/prune.ts';
-import { rolloutInstruments } from '../../rollouts/monitoring/rollout-instruments.ts';
+import { rolloutInstruments } from '../../rollouts/monitoring/rollout-metrics.ts';
 import { queueInstruments } from '../../telemetry/queue-metrics.ts';
 import '../../telemetry/reconciler-metrics.ts';
 import { metrics } from '../../telemetry/registry.ts';

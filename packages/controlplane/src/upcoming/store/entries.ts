@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
+import type { Reason } from '@hoodcloud/domain/reasons/reasons';
 import type { StoredEntry } from '@hoodcloud/domain/upcoming/calendar-facts';
 import type { AnnouncementStatus } from '@hoodcloud/domain/upcoming/upgrade-announcement';
-import type { Selectable } from 'kysely';
-import type { Db } from '../../db/database.ts';
+import { type Selectable, sql } from 'kysely';
+import { type Db, json } from '../../db/database.ts';
 import type { UpcomingUpgradesTable } from '../../db/generated/tables.ts';
-import { json } from '../../db/json.ts';
+import { reasonView } from '../../http/views.ts';
+import { wakeCalendar } from './calendar-lock.ts';
 
 export type EntryRow = Selectable<UpcomingUpgradesTable>;
 
@@ -70,4 +72,29 @@ export async function markAdopted(tx: Db, chain: string, contentHashes: readonly
     .values(contentHashes.map((hash) => ({ chain_profile_id: chain, content_hash: hash })))
     .onConflict((conflict) => conflict.doNothing())
     .execute();
+}
+
+/** Records why a policy has or has not started an upgrade; null if none covers it. */
+export async function noteAutomatic(
+  db: Db,
+  upcomingId: string,
+  note: { readonly policy: string; readonly reason: Reason } | null,
+): Promise<void> {
+  const automatic = note === null ? sql`null::jsonb` : json({ policy: note.policy, reason: reasonView(note.reason) });
+  await db
+    .updateTable('upcoming_upgrades')
+    .set({ automatic })
+    .where('id', '=', upcomingId)
+    .where('automatic', 'is distinct from', automatic)
+    .execute();
+}
+
+/** Records that a rollout was created for an upcoming upgrade, with which it then stays whatever else changes. */
+export async function linkRollout(tx: Db, upcomingId: string, rolloutId: string): Promise<void> {
+  await tx
+    .insertInto('upcoming_rollouts')
+    .values({ rollout_id: rolloutId, upcoming_id: upcomingId })
+    .onConflict((conflict) => conflict.doNothing())
+    .execute();
+  await wakeCalendar(tx);
 }

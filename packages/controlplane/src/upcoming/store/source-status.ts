@@ -1,8 +1,7 @@
 import type { UpgradeSource } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { type Selectable, sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
+import { type Db, json } from '../../db/database.ts';
 import type { UpgradeSourcesTable } from '../../db/generated/tables.ts';
-import { json } from '../../db/json.ts';
 import { storableText } from '../../db/storable-json.ts';
 import type { SourceId } from './announcements.ts';
 import { wakeCalendar } from './calendar-lock.ts';

@@ -13,42 +13,33 @@ import { route } from '../../http/route.ts';
 import type { ChainReaders } from '../../manifests/chain-files.ts';
 import { requireUpcoming } from '../../upcoming/read-upcoming.ts';
 import { refreshCalendar } from '../../upcoming/refresh-calendar.ts';
-import { recordAcceptedHash } from '../../upcoming/store/accepted-hashes.ts';
-import { resolveDraft } from '../../upcoming/store/announcements.ts';
+import { recordAcceptedHash, resolveDraft } from '../../upcoming/store/announcements.ts';
 import type { SourceAccess } from '../polling/source-access.ts';
-import { type CompletedDraft, completeDraft } from './complete-draft.ts';
-import { completionFacts } from './completion-facts.ts';
+import { type CompletedDraft, completeDraft, completionFacts } from './complete-draft.ts';
 
 /** `POST /upcoming-upgrades/{id}/accept-hash` */
-export function acceptHashRoute(
-  db: Database,
-  files: ChainReaders,
-  access: SourceAccess,
-): (api: FastifyInstance) => void {
-  return (api) => {
-    route(api, 'POST', '/upcoming-upgrades/:id/accept-hash', {
-      scope: 'admin',
-      operationId: 'acceptDownloadHash',
-      summary: 'Accept the hash of a download that has no published checksum',
-      description:
-        "Looks for the draft's missing checksums in its release. A file that has none is downloaded once, up to " +
-        '1 GiB, and its hash is recorded with your name in the event `download_hash_accepted`. That hash proves ' +
-        'only that every host gets the same file. The binary in an archive is found on the way. A dry run shows ' +
-        'the hashes. Fails with `nothing_to_accept`, `download_failed` or `hash_differs`.',
-      tags: ['upcoming'],
-      params: idParamsSchema,
-      ...mutationSchema,
-      body: acceptHashSchema,
-      response: { 200: upcomingUpgradeSchema },
-      handler: async (request, reply) => {
-        const view = await requireUpcoming(db, request.params.id);
-        // Downloads take too long for a transaction. A refusal waits for it, so that a replay gets its stored answer.
-        const read = await readDraft(db, files, access, view);
-        const acceptance = { ...request.body, actor: actorOf(request) };
-        return mutate(db, { request, reply, status: 200, work: (tx) => accept(tx, files, view, read, acceptance) });
-      },
-    });
-  };
+export function acceptHashRoute(api: FastifyInstance, db: Database, files: ChainReaders, access: SourceAccess): void {
+  route(api, 'POST', '/upcoming-upgrades/:id/accept-hash', {
+    scope: 'admin',
+    operationId: 'acceptDownloadHash',
+    summary: 'Accept the hash of a download that has no published checksum',
+    description:
+      "Looks for the draft's missing checksums in its release. A file that has none is downloaded once, up to " +
+      '1 GiB, and its hash is recorded with your name in the event `download_hash_accepted`. That hash proves ' +
+      'only that every host gets the same file. The binary in an archive is found on the way. A dry run shows ' +
+      'the hashes. Fails with `nothing_to_accept`, `download_failed` or `hash_differs`.',
+    params: idParamsSchema,
+    ...mutationSchema,
+    body: acceptHashSchema,
+    response: { 200: upcomingUpgradeSchema },
+    handler: async (request, reply) => {
+      const view = await requireUpcoming(db, request.params.id);
+      // Downloads take too long for a transaction. A refusal waits for it, so that a replay gets its stored answer.
+      const read = await readDraft(db, files, access, view);
+      const acceptance = { ...request.body, actor: actorOf(request) };
+      return mutate(db, reply, 200, (tx) => accept(tx, files, view, read, acceptance));
+    },
+  });
 }
 
 interface ReadDraft extends CompletedDraft {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
+import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import type { ReleaseProblem, WantedFile } from '@hoodcloud/contracts/releases/release-question';
 import { resolveRelease } from '@hoodcloud/contracts/releases/resolve-release';
 import type { Signers } from '@hoodcloud/contracts/signature/keyring';
@@ -13,6 +14,10 @@ import type {
   ResolvedDraft,
   UpgradeProblem,
 } from '@hoodcloud/domain/upcoming/upgrade-announcement';
+import type { Db } from '../../db/database.ts';
+import type { ChainFiles } from '../../manifests/chain-files.ts';
+import { signaturesOf } from '../../manifests/chain-start.ts';
+import { readAnnouncements } from '../../upcoming/store/announcements.ts';
 import type { SourceAccess } from '../polling/source-access.ts';
 
 export interface Completion {
@@ -112,3 +117,24 @@ const ADVICE: Partial<Record<ReleaseProblem['code'], string>> = {
     'Compare it with what the project announces, and set releases.signature.fingerprints in profile.yaml.',
   signature_invalid: "If the project has announced a new key, put it in the chain's files.",
 };
+
+export interface CompletionFacts extends Pick<Completion, 'binary' | 'preset' | 'signers'> {
+  /** The upgrade's announcements that name files and are not cancelled. */
+  readonly announcements: readonly RecordedAnnouncement[];
+}
+
+/** What completing the drafts of an upcoming upgrade needs to know. */
+export async function completionFacts(db: Db, chains: ChainFiles, view: UpcomingUpgradeView): Promise<CompletionFacts> {
+  const { chain_profile_id: chain, binary_name: binary } = view;
+  const { profile } = await chains.profile(chain);
+  const isMember = ({ source, key }: RecordedAnnouncement): boolean =>
+    view.announcements.some((one) => one.source === source && one.key === key);
+  const { required, publicKeys, threshold } = signaturesOf(await chains.runtime(chain), binary);
+  const all = await readAnnouncements(db, chain);
+  return {
+    binary,
+    preset: profile.binaries.find(({ name }) => name === binary)?.releases ?? {},
+    signers: required ? { by: "the chain's runtime.yaml", texts: publicKeys, threshold } : undefined,
+    announcements: all.filter((one) => isMember(one) && one.status !== 'cancelled' && one.draft?.files.length),
+  };
+}

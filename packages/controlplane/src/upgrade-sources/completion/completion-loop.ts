@@ -9,10 +9,9 @@ import type { Reconciler, Services } from '../../feature/feature.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
 import { readUpcoming } from '../../upcoming/read-upcoming.ts';
 import { resolveDraft } from '../../upcoming/store/announcements.ts';
-import { readProfiles } from '../polling/read-profiles.ts';
 import type { SourceAccess } from '../polling/source-access.ts';
-import { type Completion, completeDraft, keysOf } from './complete-draft.ts';
-import { completionFacts } from './completion-facts.ts';
+import { readProfiles } from '../polling/source-loop.ts';
+import { type Completion, completeDraft, completionFacts, keysOf } from './complete-draft.ts';
 
 const RETRIES = { firstMs: 60_000, capMs: 3_600_000 };
 
@@ -40,8 +39,6 @@ export function completionLoop({ db, log }: Services, chains: ChainFiles, access
   return {
     name: 'draft-completion',
     intervalMs: 5_000,
-    wokenBy: null,
-    runs: 'leader',
     run: async (now) => {
       const before = attempts;
       attempts = new Map();

@@ -4,10 +4,10 @@ import type { Reconciler, Services } from '../../feature/feature.ts';
 import { reportDisagreements } from '../../incidents/disagreements.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
 import { forgetSource } from '../../upcoming/store/source-status.ts';
-import { readProfiles } from '../polling/read-profiles.ts';
+import { readProfiles } from '../polling/source-loop.ts';
+import { type WatchedChain, watchedChain } from './candidate-nodes.ts';
 import { advancePoll } from './governance-poll.ts';
 import { nodeAnswer } from './node-answer.ts';
-import { type WatchedChain, watchedChain } from './watched-chain.ts';
 
 /** The longest delay before a new chain or a lost agent is noticed. */
 const INTERVAL_MS = 5_000;
@@ -25,7 +25,6 @@ export function governanceLoop({ db, log }: Services, chains: ChainFiles, send: 
     },
     wokenBy: GOVERNANCE_REPORT_CHANNEL,
     restMs: 100,
-    runs: 'leader',
     run: async (now) => {
       const [asked, polls] = await Promise.all([readAskedNodes(db), lastPolls(db)]);
       intervalMs = INTERVAL_MS;

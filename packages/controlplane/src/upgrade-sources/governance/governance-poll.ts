@@ -11,9 +11,8 @@ import { storableJson } from '../../db/storable-json.ts';
 import { type Disagreement, reportDisagreements } from '../../incidents/disagreements.ts';
 import { recordAnnouncements } from '../../upcoming/store/announcements.ts';
 import { recordSourcePoll } from '../../upcoming/store/source-status.ts';
-import { readChainNodes, votersOf, whyNobody } from './candidate-nodes.ts';
+import { readChainNodes, votersOf, type WatchedChain, whyNobody } from './candidate-nodes.ts';
 import { type InfoFile, readInfoFiles } from './info-files.ts';
-import type { WatchedChain } from './watched-chain.ts';
 
 /** While no node can be asked, or proposals remain to be read. */
 const SOON_MS = 5_000;

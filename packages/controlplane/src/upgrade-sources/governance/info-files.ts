@@ -6,7 +6,7 @@ import type { ChainPlan } from '@hoodcloud/domain/governance/governance-state';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { importDefect } from '@hoodcloud/domain/release/import/import-defects';
 import { type PlanBinaries, readPlanInfo } from '@hoodcloud/domain/release/import/upgrade-plan';
-import type { WatchedChain } from './watched-chain.ts';
+import type { WatchedChain } from './candidate-nodes.ts';
 
 /** The polls of other chains wait meanwhile. */
 const TIMEOUT_MS = 5_000;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { parseProfile } from '../../manifests/parse-profile.ts';
-import { watchedChain } from './watched-chain.ts';
+import { parseProfile } from '../../manifests/parse-file.ts';
+import { watchedChain } from './candidate-nodes.ts';
 
 const watchOf = (fields: string) =>
   watchedChain(parseProfile('profile.yaml', `chain_profile_id: c\n${fields}`, 'c').profile);

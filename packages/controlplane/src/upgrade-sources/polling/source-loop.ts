@@ -1,4 +1,5 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
+import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
 import { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { keysNeededBy } from '@hoodcloud/domain/release/artifact-kind';
@@ -7,10 +8,10 @@ import type { UpgradeAnnouncement, UpgradeSource } from '@hoodcloud/domain/upcom
 import type { Db } from '../../db/database.ts';
 import type { Reconciler, Services } from '../../feature/feature.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
+import { ConfigFileNotFoundError } from '../../manifests/config-dir.ts';
 import { loadFleet } from '../../upcoming/load-calendar-facts.ts';
 import { contentOf, readAnnouncements, recordAnnouncements } from '../../upcoming/store/announcements.ts';
 import { forgetSource, readSourceRows, recordSourcePoll, type SourceRow } from '../../upcoming/store/source-status.ts';
-import { readProfiles } from './read-profiles.ts';
 
 /** One component of one chain that follows a source. */
 export interface Watch {
@@ -42,7 +43,6 @@ export interface PolledSource<Watched extends Watch> {
   open(subject: string): (watch: Watched, state: WatchState) => Promise<PollResult>;
 }
 
-const INTERVAL_MS = 5_000;
 const RETRY_MS = 60_000;
 
 /** Polls a source on the internet, one request at a time as GitHub asks. The schedule is in the database. */
@@ -56,9 +56,7 @@ export function sourceLoop<Watched extends Watch>(
   const { source } = polled;
   return {
     name: `${source}-source`,
-    intervalMs: INTERVAL_MS,
-    wokenBy: null,
-    runs: 'leader',
+    intervalMs: 5_000,
     run: async (now) => {
       const profiles = await readProfiles(chains);
       const watches = [...profiles].flatMap(([chain, profile]) => (profile ? polled.watchesOf(chain, profile) : []));
@@ -141,4 +139,18 @@ async function fleetVersions(db: Db, { chain, binary }: Watch): Promise<FleetVer
       keysWithImages: keysNeededBy(nodes),
     }),
   };
+}
+
+/** Every chain's profile. It is null if it cannot be loaded, so that a typo does not count as switching a source off. */
+export async function readProfiles(chains: ChainFiles): Promise<Map<string, ChainProfile | null>> {
+  const profiles = new Map<string, ChainProfile | null>();
+  for (const chain of await chains.chains()) {
+    try {
+      profiles.set(chain, (await chains.profile(chain)).profile);
+    } catch (error) {
+      if (!(error instanceof FileFormatError || error instanceof ConfigFileNotFoundError)) throw error;
+      profiles.set(chain, null);
+    }
+  }
+  return profiles;
 }

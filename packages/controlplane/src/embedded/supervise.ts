@@ -46,7 +46,7 @@ export function supervise(
         throw new StoreNotReadyError(`${name} still fails after ${pausesMs.length} restarts.${detail}`);
       }
       log.error({ err: failure }, `${name} exited; restarting it`);
-      await sleep(pause, undefined, { signal: stopping.signal }).catch(() => undefined);
+      await sleep(pause, undefined, { signal: stopping.signal }).catch(() => undefined); // an abort only ends the wait
       if (stopping.signal.aborted) return;
       failure = await server.start().then(
         () => void log.info({}, `${name} is running again`),

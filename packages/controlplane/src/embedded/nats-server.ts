@@ -1,7 +1,7 @@
-import { accessSync, constants, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { delimiter, join } from 'node:path';
-import { ChildServer, freePort, StoreNotReadyError } from './child-server.ts';
+import { ChildServer, freePort, isExecutable, StoreNotReadyError } from './child-server.ts';
 
 const START_MS = 30_000;
 const BIND_ATTEMPTS = 5;
@@ -104,13 +104,4 @@ function greeted(port: number): Promise<void> {
       else reject(new Error('the port is in use by another service'));
     });
   });
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }

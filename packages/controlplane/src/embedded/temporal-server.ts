@@ -1,7 +1,7 @@
-import { accessSync, constants, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { Connection } from '@temporalio/client';
-import { allFree, ChildServer, freePort, StoreNotReadyError } from './child-server.ts';
+import { allFree, ChildServer, freePort, isExecutable, StoreNotReadyError } from './child-server.ts';
 import { claimTemporalData, isGoBuild, TEMPORAL_DATABASE } from './temporal-data.ts';
 
 const START_MS = 180_000;
@@ -120,15 +120,6 @@ function temporalProgram(): string {
   const found = onPath.find(isExecutable);
   if (found === undefined) throw new TemporalProgramMissingError();
   return found;
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function devServerArgs(port: number, { folder, uiPort, durable }: TemporalServerOptions): string[] {
