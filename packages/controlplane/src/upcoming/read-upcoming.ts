@@ -64,6 +64,7 @@ export async function readUpgradeSources(db: Db): Promise<UpgradeSourceView[]> {
     error: row.error,
     ...(row.warning !== null && { warning: row.warning }),
     failing_since: row.failing_since?.toISOString() ?? null,
+    last_attempt_at: row.last_attempt_at.toISOString(),
     last_success_at: row.last_success_at?.toISOString() ?? null,
     next_poll_at: row.next_poll_at?.toISOString() ?? null,
   }));
