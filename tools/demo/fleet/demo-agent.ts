@@ -45,6 +45,7 @@ function agentFile({ validator, stateDir, installPath }: DemoHost, chain: DemoCh
         install_path: installPath,
         data_dir: validator.home,
         metrics_url: validator.metricsUrl,
+        ...(chain.kind === 'cometbft' && { endpoints: { rpc: { url: validator.rpcUrl } } }), // for the signing check
         runtime: { type: 'process', command: [installPath, ...chain.startArguments(validator)] },
       },
     ],
