@@ -212,8 +212,8 @@ export const MUTANTS = [
     name: 'disruption-budget-unlocked',
     guarantee: 'Two rollouts cannot both take the last slot of a disruption budget.',
     file: `${CONTROL_PLANE}/rollouts/attempt/reserve-start.ts`,
-    find: 'select pg_advisory_xact_lock(',
-    replace: 'select (',
+    find: 'select pg_advisory_xact_lock(hashtextextended(name',
+    replace: 'select (hashtextextended(name',
     test: `${CONTROL_PLANE}/rollouts/attempt/reserve-start.db.test.ts`,
   },
   {
