@@ -18,6 +18,7 @@ export async function knownAs(
   // A release that changes only configs keeps the running file.
   if (configChanges.length + countHostEdits(upgrade) > 0) return [];
   const { binary_name: binary, target_version: target } = upgrade;
+  if (target === null) return [];
   const others = Object.values((upgrade.artifacts ?? {}) as WrittenArtifacts).map(({ checksum }) => checksum);
   const checksums = [upgrade.target_binary_checksum, ...others];
   const { rows } = await sql<{ version: string | null }>`
