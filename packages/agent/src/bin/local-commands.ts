@@ -8,14 +8,6 @@ type WithConfig = (name: string, description: string) => Command;
 
 /** Adds the local commands, which work without the control plane and whether or not the agent is running. */
 export function addLocalCommands(withConfig: WithConfig): void {
-  addStatus(withConfig);
-  addDoctor(withConfig);
-  addHistory(withConfig);
-  addRollback(withConfig);
-  addCheckpoints(withConfig);
-}
-
-function addStatus(withConfig: WithConfig): void {
   withConfig('status', 'show the running versions and checksums, holds, open attempts and last contact')
     .option('--json', 'print JSON', false)
     .addHelpText('after', STATUS_HELP)
@@ -24,9 +16,7 @@ function addStatus(withConfig: WithConfig): void {
       const status = await hostStatus(await loadConfig(config), node);
       processTerminal.out(json ? JSON.stringify(status.json, null, 2) : status.text);
     });
-}
 
-function addDoctor(withConfig: WithConfig): void {
   withConfig('doctor', 'check that this host is ready for upgrades, and suggest fixes')
     .option('--json', 'print the findings as JSON', false)
     .addHelpText('after', DOCTOR_HELP)
@@ -37,9 +27,7 @@ function addDoctor(withConfig: WithConfig): void {
       processTerminal.out(json ? JSON.stringify(findings, null, 2) : doctorText(findings));
       if (findings.some(({ verdict }) => verdict === 'trouble')) process.exitCode = 1;
     });
-}
 
-function addHistory(withConfig: WithConfig): void {
   withConfig('history', 'show the upgrade attempts on this host, with their outcomes, logs and backups')
     .argument('[binary_name]', 'show only this component')
     .option('--logs <attempt>', 'print the log of the version that failed in this attempt')
@@ -52,6 +40,9 @@ function addHistory(withConfig: WithConfig): void {
       const attempts = await hostHistory(loaded, node, component);
       processTerminal.out(json ? JSON.stringify(attempts, null, 2) : historyText(attempts));
     });
+
+  addRollback(withConfig);
+  addCheckpoints(withConfig);
 }
 
 interface HistoryFlags extends NodeFlags {

@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { orNullOn } from '../errors/agent-error.ts';
-import { GONE_OR_FOREIGN, readProcess } from '../host/process-table.ts';
+import { allPids, GONE_OR_FOREIGN, readProcess } from '../host/process-table.ts';
 import { hasLiveName, type Scope } from './scope.ts';
 import { forEachFile, type Survey } from './survey.ts';
 
@@ -18,12 +18,12 @@ const TEXT_LOG = /\D\.(log|out)$/;
 /** @param pids by default every process */
 export async function filesBeingWritten(pids?: readonly number[]): Promise<OpenFile[]> {
   const found: OpenFile[] = [];
-  const all = pids ?? readdirSync('/proc').map(Number).filter(Number.isInteger);
+  const all = pids ?? allPids();
   await forEachFile(all, (pid) =>
-    forEachFile(unlessGone(() => readdirSync(`/proc/${pid}/fd`)) ?? [], (fd) => {
+    forEachFile(orNullOn(GONE_OR_FOREIGN, () => readdirSync(`/proc/${pid}/fd`)) ?? [], (fd) => {
       const link = `/proc/${pid}/fd/${fd}`;
       // The mode of the link shows how the file was opened.
-      const path = unlessGone(() => (lstatSync(link).mode & 0o200 ? readlinkSync(link) : null));
+      const path = orNullOn(GONE_OR_FOREIGN, () => (lstatSync(link).mode & 0o200 ? readlinkSync(link) : null));
       if (path?.startsWith('/') && !TEXT_LOG.test(path)) found.push({ pid, path });
     }),
   );
@@ -71,14 +71,9 @@ async function descendsFrom(pid: number, ancestor: number): Promise<boolean> {
 }
 
 function parentOf({ pid, path }: OpenFile): Stats | null {
-  return unlessGone(() => statSync(`/proc/${pid}/root${dirname(path)}`));
+  return orNullOn(GONE_OR_FOREIGN, () => statSync(`/proc/${pid}/root${dirname(path)}`));
 }
 
 function isSame(one: Stats, other: Stats | null): boolean {
   return one.ino === other?.ino && one.dev === other.dev;
-}
-
-/** The process has exited or closed the file, or the agent may not inspect it. */
-function unlessGone<T>(read: () => T): T | null {
-  return orNullOn(GONE_OR_FOREIGN, read);
 }

@@ -25,15 +25,10 @@ export interface PlanReading {
 
 const NO_MODULE = 'its application has no upgrade module';
 
-interface ProbedComponent {
-  readonly binaryName: string;
-  readonly probes: Pick<ComponentProbes, 'endpoint'>;
-}
-
 /** Answers the control plane's query from one of the node's components. Never rejects. */
 export async function readGovernance(
   query: GovernanceQuery,
-  components: readonly ProbedComponent[],
+  components: readonly { binaryName: string; probes: Pick<ComponentProbes, 'endpoint'> }[],
 ): Promise<GovernanceReport> {
   const { queryId, binaryName } = query;
   try {

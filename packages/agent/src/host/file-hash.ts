@@ -64,8 +64,7 @@ export class FileHashes {
       if (identityOf(path) === identity) this.#remember(identity, hash);
       return hash;
     } catch (error) {
-      if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ESRCH') return null;
-      throw error;
+      return nullOn('ENOENT', 'ESRCH')(error);
     }
   }
 

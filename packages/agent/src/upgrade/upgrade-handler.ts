@@ -14,10 +14,17 @@ import type { RunEnvironment } from './attempt/attempt-run.ts';
 import type { Component } from './executor/action.ts';
 import type { ExecutionProgress } from './executor/executor.ts';
 import { Preflights } from './preflight/preflights.ts';
-import { type ArmedBeside, type AttemptCommand, recordedCommand } from './record/attempt-command.ts';
 import { type AttemptRecord, openOperations } from './record/attempt-record.ts';
 import { addressOf, refusal } from './record/attempt-result.ts';
-import { readCommand, readPayload, recordedRequest, type UpgradeRequest } from './record/upgrade-request.ts';
+import {
+  type ArmedBeside,
+  type AttemptCommand,
+  readCommand,
+  readPayload,
+  recordedCommand,
+  recordedRequest,
+  type UpgradeRequest,
+} from './record/upgrade-request.ts';
 import { PreparedSwaps } from './staging/prepared-swaps.ts';
 import type { StagedCommand } from './staging/staged-commands.ts';
 import { type Staging, upgradeOf } from './staging/staging.ts';

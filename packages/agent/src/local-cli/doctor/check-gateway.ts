@@ -20,7 +20,7 @@ export const checkGateway: Check = async ({ config }) => {
   const last = contact?.last_contact_at ?? 'never';
   try {
     const socket = await dial(config.control_plane);
-    const findings = tls === null ? [plainText(address)] : [certificate(address, socket as TLSSocket)];
+    const findings = [security(address, tls === null ? null : (socket as TLSSocket))];
     socket.destroy();
     if (contact?.connected !== false || !REFUSED.test(contact.reason)) return findings;
     const todo = 'do as the gateway says; the agent tries again within a minute';
@@ -31,15 +31,9 @@ export const checkGateway: Check = async ({ config }) => {
   }
 };
 
-function plainText(address: string): Finding {
-  return warning(
-    CHECK,
-    `${address} is reachable without TLS`,
-    'set control_plane.tls: a connection without TLS is for development only',
-  );
-}
-
-function certificate(address: string, socket: TLSSocket): Finding {
+function security(address: string, socket: TLSSocket | null): Finding {
+  const useTls = 'set control_plane.tls: a connection without TLS is for development only';
+  if (socket === null) return warning(CHECK, `${address} is reachable without TLS`, useTls);
   const until = new Date(socket.getPeerCertificate().valid_to);
   const found = `${address} is reachable, and its certificate is valid until ${until.toISOString()}`;
   if (until.getTime() - Date.now() > EXPIRES_SOON_MS) return ok(CHECK, found);

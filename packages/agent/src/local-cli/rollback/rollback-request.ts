@@ -10,9 +10,8 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Component } from '../../upgrade/executor/action.ts';
-import type { AttemptCommand } from '../../upgrade/record/attempt-command.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
-import { readPayload, recordedRequest } from '../../upgrade/record/upgrade-request.ts';
+import { type AttemptCommand, readPayload, recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { ConfigToPutBack } from './rollback-plan.ts';
 
 /** A manual rollback never expires: after any interruption, the agent resumes it at its next start. */

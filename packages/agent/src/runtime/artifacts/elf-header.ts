@@ -1,5 +1,5 @@
 import { access, constants, open } from 'node:fs/promises';
-import { errnoOf } from '../../errors/agent-error.ts';
+import { nullOn } from '../../errors/agent-error.ts';
 import { firstBytes } from '../../host/file-type.ts';
 import { statIfThere, withFile } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
@@ -57,7 +57,8 @@ function requireElf(header: Buffer, architecture: string): void {
       'the new artifact is not an executable (no ELF header): does the URL point to a web page or an archive?',
     );
   }
-  const machine = isLittleEndian(header) ? header.readUInt16LE(18) : header.readUInt16BE(18);
+  const isLittleEndian = header[5] === 1;
+  const machine = isLittleEndian ? header.readUInt16LE(18) : header.readUInt16BE(18);
   if (machine !== MACHINES[architecture]) {
     const name = Object.keys(MACHINES).find((key) => MACHINES[key] === machine) ?? `machine type ${machine}`;
     throw new RuntimeError('wrong_platform', `the new binary is built for ${name}, this host is ${architecture}`);
@@ -70,20 +71,9 @@ function foreignPlatform(header: Buffer): string | null {
   return header.length >= 4 && machO.includes(header.readUInt32BE(0)) ? 'macOS' : null;
 }
 
-function isLittleEndian(header: Buffer): boolean {
-  return header[5] === 1;
-}
-
 /** The kernel answers EACCES for X_OK on a `noexec` mount, for root too. */
 async function requireExecutableMount(path: string): Promise<void> {
-  try {
-    await access(path, constants.X_OK);
-  } catch (error) {
-    if (errnoOf(error) !== 'EACCES') throw error;
-    throw new RuntimeError(
-      'not_executable',
-      `${path} can't be executed: its mode has no x bit or its file system is mounted noexec`,
-      { cause: error },
-    );
-  }
+  if ((await access(path, constants.X_OK).catch(nullOn('EACCES'))) !== null) return;
+  const why = 'its mode has no x bit or its file system is mounted noexec';
+  throw new RuntimeError('not_executable', `${path} can't be executed: ${why}`);
 }

@@ -101,8 +101,7 @@ export async function isBackupWhole(backupDir: string): Promise<boolean> {
     }
     return true;
   } catch (error) {
-    if (error instanceof HostError && error.code === 'backup_corrupt') return false;
-    throw error;
+    return unlessCorrupt(error) ?? false;
   }
 }
 

@@ -53,7 +53,8 @@ export async function requireBackupPossible({
   const paths = artifactPath === null ? configPaths : [artifactPath, ...configPaths];
   for (const path of paths) await requireReplaceable(await followLinks(path));
   await explainingHostErrors(`back up to ${backupDir}`, async () => {
-    const backup = { folder: backupDir, bytes: await totalSize(paths), files: 8 + 2 * paths.length };
+    const bytes = (await Promise.all(paths.map(sizeOf))).reduce((sum, size) => sum + size, 0);
+    const backup = { folder: backupDir, bytes, files: 8 + 2 * paths.length };
     await requireRoom([backup, ...(artifactPath === null ? [] : [await roomForNext(artifactPath)])]);
   });
 }
@@ -232,9 +233,4 @@ function distinctName(paths: readonly string[], index: number): string {
 async function roomForNext(artifactPath: string): Promise<RoomNeeded> {
   const realPath = await followLinks(artifactPath);
   return { folder: dirname(realPath), bytes: await sizeOf(realPath), files: 4 };
-}
-
-async function totalSize(paths: readonly string[]): Promise<number> {
-  const sizes = await Promise.all(paths.map(sizeOf));
-  return sizes.reduce((sum, size) => sum + size, 0);
 }

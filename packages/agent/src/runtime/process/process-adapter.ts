@@ -289,15 +289,9 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
       user: name,
     } = this.#component.runtime;
     const { logMaxBytes = LOG_MAX_BYTES } = this.#parts;
-    const wanted = {
-      command,
-      cwd,
-      env,
-      user: name === null ? null : idsOf(name),
-      stopSignal,
-      restartDelayMs,
-      logMaxBytes,
-    };
+    const account = name === null ? null : systemUser(name);
+    const user = account && { uid: account.uid, gid: account.gid };
+    const wanted = { command, cwd, env, user, stopSignal, restartDelayMs, logMaxBytes };
     if (!isDeepStrictEqual(wanted, this.#files.readSpec())) await this.#files.writeSpec(wanted);
   }
 
@@ -323,11 +317,6 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
       `the supervisor of ${this.serviceName()} did not start: see ${this.#files.supervisorLogPath}`,
     );
   }
-}
-
-function idsOf(user: string): { uid: number; gid: number } {
-  const { uid, gid } = systemUser(user);
-  return { uid, gid };
 }
 
 /** Polls until the condition holds. False if the signal aborts first. */

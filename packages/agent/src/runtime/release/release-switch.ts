@@ -51,11 +51,8 @@ export async function switchRelease(
   place: ReleasePath,
   acquired: string,
   backupDir: string,
-  plan: string | null = null,
-  {
-    isRollback = false,
-    keepFiles,
-  }: { readonly isRollback?: boolean; readonly keepFiles?: readonly string[] | undefined } = {},
+  plan: string | null,
+  { isRollback, keepFiles }: { readonly isRollback: boolean; readonly keepFiles: readonly string[] | undefined },
 ): Promise<void> {
   const record = (await readRecord(backupDir)) ?? (await writeRecord(place, backupDir, plan !== null));
   await installRelease(place, record, acquired);
@@ -115,8 +112,7 @@ async function writeRecord(place: ReleasePath, backupDir: string, writesPlan: bo
 
 /** The current symlink, and what a switch to this release would create. */
 export async function surveyRelease(place: ReleasePath): Promise<ReleaseRecord> {
-  const { uid, gid, mtimeMs } = await lstat(place.link);
-  const link = { path: place.link, text: await readlink(place.link), uid, gid, mtimeMs };
+  const link = await linkAsFound(place.link);
   const binary = (await attributesOf(place.binary)) === null ? place.binary : null;
   const folders: string[] = [];
   for (let at = dirname(place.binary); at !== place.folder && (await attributesOf(at)) === null; at = dirname(at)) {
@@ -178,4 +174,9 @@ export async function removeIfEmpty(folder: string): Promise<void> {
 function unreadable(path: string): HostError {
   const sentence = `${path} can't be parsed, so the symlink was not changed: restore it manually`;
   return new HostError('backup_corrupt', sentence);
+}
+
+export async function linkAsFound(path: string): Promise<LinkAsFound> {
+  const { uid, gid, mtimeMs } = await lstat(path);
+  return { path, text: await readlink(path), uid, gid, mtimeMs };
 }

@@ -132,12 +132,8 @@ export class Systemctl {
     const { user } = this.scope;
     if (user === null) return call(program, args, signal);
     const scoped = program === 'systemctl' ? ['--user', ...args] : args;
-    const ids = { uid: user.uid, gid: user.gid };
-    return call(program, scoped, signal, {
-      ...ids,
-      cwd: '/',
-      env: { XDG_RUNTIME_DIR: runtimeDirOf(user) },
-    });
+    const env = { XDG_RUNTIME_DIR: runtimeDirOf(user) };
+    return call(program, scoped, signal, { uid: user.uid, gid: user.gid, cwd: '/', env });
   }
 
   #runVerb(verb: string, unit: string, signal: AbortSignal): Promise<Called> {

@@ -30,7 +30,7 @@ export function sandboxAssignments(unit: string, own: string, unsaid: string): s
   const [said, defaults] = [readProperties(own), readProperties(unsaid)];
   const differs = (key: string) => (said.get(key) ?? '') !== (defaults.get(key) ?? '');
   const plain = AS_PRINTED.filter(differs).map((key) => `${key}=${asWritten(key, said.get(key) ?? '')}`);
-  const files = lines(said.get('EnvironmentFiles')).map(environmentFile);
+  const files = (said.get('EnvironmentFiles')?.match(/.+/g) ?? []).map(environmentFile);
   const binds = ['BindPaths', 'BindReadOnlyPaths'].filter(differs).map((key) => `${key}=${said.get(key) ?? ''}`);
   // A dynamic user is named after its unit, and the hook must run as the same user.
   const dynamic = said.get('DynamicUser') === 'yes' && !said.get('User');
@@ -40,10 +40,6 @@ export function sandboxAssignments(unit: string, own: string, unsaid: string): s
 /** `systemctl show` marks an optional working directory with `!`, but a unit file marks it with `-`. */
 function asWritten(key: string, printed: string): string {
   return key === 'WorkingDirectory' ? printed.replace(/^!/, '-') : printed;
-}
-
-function lines(value = ''): string[] {
-  return value.split('\n').filter((line) => line !== '');
 }
 
 /** Printed as `/etc/default/node (ignore_errors=yes)`. */

@@ -3,10 +3,8 @@ import type { UpgradeAction } from '../executor/action.ts';
 import { acquireArtifact, installArtifact, verifyArtifact, verifyOnly } from './artifact-actions.ts';
 import { backupState, checkBeforeBackup } from './backup-state.ts';
 import { dutyQuestion } from './duty-question.ts';
-import { withHostCheck } from './host-check.ts';
-import { withProbeCheck } from './probe-check.ts';
-import { startNode } from './start-node.ts';
-import { stopNode } from './stop-node.ts';
+import { withHostCheck, withProbeCheck } from './early-checks.ts';
+import { startNode, stopNode } from './stop-and-start.ts';
 import { vendorHookAction } from './vendor-hook.ts';
 import { reloadDaemon, writeConfigs } from './write-configs.ts';
 

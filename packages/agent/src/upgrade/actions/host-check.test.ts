@@ -2,7 +2,7 @@ import { create } from '@bufbuild/protobuf';
 import { HealthProbesSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { expect, it } from 'vitest';
 import type { HostDifference } from '../executor/action.ts';
-import { checkHost } from './host-check.ts';
+import { checkHost } from './early-checks.ts';
 
 const healthProbes = create(HealthProbesSchema, { requiredSeries: ['height'] });
 

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ComponentProbes } from '../../probes/component-probes.ts';
 import type { ActionParams } from '../executor/action.ts';
 import { backupState } from './backup-state.ts';
-import { checkProbes, type ProbeCheck, withProbeCheck } from './probe-check.ts';
+import { checkProbes, type ProbeCheck, withProbeCheck } from './early-checks.ts';
 
 const RUNNING = {
   wantedRunning: true,

@@ -5,7 +5,7 @@ import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import type { ActionParams } from '../executor/action.ts';
 import { DEFAULT_BUDGETS } from '../record/upgrade-request.ts';
-import { startNode } from './start-node.ts';
+import { startNode } from './stop-and-start.ts';
 
 const OLD = checksumOf('old binary');
 const NEW = checksumOf('new binary');

@@ -9,7 +9,6 @@ import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { Component } from '../executor/action.ts';
 import { wentAllTheWay } from '../executor/attempt-progress.ts';
 import type { ExecutionOutcome, ExecutionProgress } from '../executor/executor.ts';
-import { type AttemptCommand, type PreparedSteps, recordedCommand } from '../record/attempt-command.ts';
 import {
   type AttemptRecord,
   goBackFromHere,
@@ -20,7 +19,12 @@ import {
   unknownAttempt,
 } from '../record/attempt-record.ts';
 import { resultOf } from '../record/attempt-result.ts';
-import { recordedRequest } from '../record/upgrade-request.ts';
+import {
+  type AttemptCommand,
+  type PreparedSteps,
+  recordedCommand,
+  recordedRequest,
+} from '../record/upgrade-request.ts';
 import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';

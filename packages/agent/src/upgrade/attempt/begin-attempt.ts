@@ -7,9 +7,8 @@ import { isMeantToRun, type RuntimeAdapter, type RuntimeStatus } from '../../run
 import { undoableActions } from '../actions/action-list.ts';
 import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import type { BeforeState, Component } from '../executor/action.ts';
-import type { AttemptCommand } from '../record/attempt-command.ts';
 import { type AttemptRecord, goBackFromHere, newRecord } from '../record/attempt-record.ts';
-import { readPayload } from '../record/upgrade-request.ts';
+import { type AttemptCommand, readPayload } from '../record/upgrade-request.ts';
 import { backupDirOf } from './attempt-run.ts';
 
 /**

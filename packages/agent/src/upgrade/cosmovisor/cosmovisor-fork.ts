@@ -11,10 +11,9 @@ import { type CosmovisorFork, cosmovisorOf } from '../../runtime/release/cosmovi
 import { isConfigInPlace } from '../actions/edited-configs.ts';
 import { howItEnded } from '../actions/vendor-hook.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
-import type { AttemptCommand } from '../record/attempt-command.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import { isFolder } from '../record/backup-retention.ts';
-import type { UpgradeRequest } from '../record/upgrade-request.ts';
+import type { AttemptCommand, UpgradeRequest } from '../record/upgrade-request.ts';
 
 /**
  * Adds to a new attempt what it needs for a plan under Cosmovisor; any other attempt is returned as it is.

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { PlanFileWatch } from './plan-file-watch.ts';
+import { PlanFileWatch } from '../staging/activation-watch.ts';
 
 const HOUR_MS = 3_600_000;
 let home: string;

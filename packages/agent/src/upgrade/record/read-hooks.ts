@@ -47,7 +47,8 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
     return {
       ...(acceptedExitCodes.length > 0 && { acceptedExitCodes }),
       ...(beacon && { beacon }),
-      ...roleOf(hook),
+      ...(hook.drains !== undefined && { drains: hook.drains }),
+      ...(hook.inRollback && { inRollback: true }),
       name,
       at,
       command,
@@ -63,10 +64,6 @@ export function readHooks(hooks: readonly Hook[]): VendorHook[] {
         : null,
     };
   });
-}
-
-function roleOf({ drains, inRollback }: Hook): Pick<VendorHook, 'drains' | 'inRollback'> {
-  return { ...(drains !== undefined && { drains }), ...(inRollback && { inRollback }) };
 }
 
 function isCommand([program = '']: readonly string[]): boolean {

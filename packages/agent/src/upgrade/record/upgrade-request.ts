@@ -1,4 +1,4 @@
-import { fromJson } from '@bufbuild/protobuf';
+import { fromJson, type JsonValue } from '@bufbuild/protobuf';
 import {
   ArtifactKind,
   type Command,
@@ -20,8 +20,9 @@ import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { checksumOf } from '../../host/file-hash.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import type { ActionBudgets, ConfigFileToWrite } from '../executor/action.ts';
-import type { AttemptRecord } from './attempt-record.ts';
+import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
+import type { ActionBudgets, Component, ConfigFileToWrite } from '../executor/action.ts';
+import { type AttemptRecord, unknownAttempt } from './attempt-record.ts';
 import { invalidPayload } from './invalid-payload.ts';
 import { readArtifact } from './read-artifact.ts';
 import { readConfigEdits } from './read-config-edits.ts';
@@ -204,4 +205,43 @@ function readBudgets({ budgets }: UpgradePayload): ActionBudgets {
     throw invalidPayload('budgets.stable_ms', `${read.stableMs} ms must be less than start_ms, ${read.startMs} ms`);
   }
   return read;
+}
+
+/** The steps before the stop, if they ran before the attempt began. */
+export type PreparedSteps = Pick<AttemptRecord, 'progress' | 'configDrifts'>;
+
+/** A command that passed its checks, with the component that it is for. */
+export interface AttemptCommand {
+  readonly commandId: string;
+  readonly deadlineAtMs: number;
+  readonly request: UpgradeRequest;
+  readonly payload: JsonValue;
+  readonly component: Component;
+  /** For a manual rollback: the attempt that it rolls back. */
+  readonly undoes?: string;
+  /** Whether the node was meant to run before it stopped by itself for this upgrade. */
+  readonly wantedRunning?: boolean;
+  /** What staging found under Cosmovisor, which may have switched since. */
+  readonly stagedFork?: CosmovisorFork | null;
+  readonly prepared?: PreparedSteps | null;
+  /** Set if the component is armed for another attempt, which this one must not endanger. */
+  readonly armed?: ArmedBeside | undefined;
+}
+
+export interface ArmedBeside {
+  /** Of the armed release. */
+  readonly checksum: string;
+  /** Aborts when its swap is due. */
+  readonly due: AbortSignal;
+}
+
+/** The command that began one of a record's operations, to continue it. */
+export function recordedCommand(
+  record: AttemptRecord,
+  operation: UpgradeRequest['operation'],
+  component: Component,
+): AttemptCommand {
+  const commanded = record.operations[operation];
+  if (commanded === undefined) throw unknownAttempt(record.attemptId);
+  return { ...commanded, request: { ...recordedRequest(record), operation }, payload: record.payload, component };
 }

@@ -15,8 +15,8 @@ import { readDocument, requireHaltKey } from '../actions/edited-configs.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
 import type { Component } from '../executor/action.ts';
 import { mayHaveHalted } from '../fork/halt-notice.ts';
-import type { AttemptCommand } from '../record/attempt-command.ts';
 import { readConfigEdit } from '../record/read-config-edits.ts';
+import type { AttemptCommand } from '../record/upgrade-request.ts';
 import { beginRestart, type Restart, runRestart } from './restart-with-edit.ts';
 
 type Command = Pick<AttemptCommand, 'component' | 'payload' | 'request'> & { readonly due?: AbortSignal };

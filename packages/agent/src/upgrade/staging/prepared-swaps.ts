@@ -1,6 +1,6 @@
 import { UPGRADE_ACTIONS } from '../actions/action-list.ts';
 import { withCheckpoint } from '../actions/checkpoint-actions.ts';
-import { stopNode } from '../actions/stop-node.ts';
+import { stopNode } from '../actions/stop-and-start.ts';
 import { knownArtifact } from '../actions/wanted-checksum.ts';
 import { markPrepared, removePrepared } from '../attempt/attempt-backups.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
@@ -8,8 +8,8 @@ import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { hasStaleReserve, reserveOf, withReservation } from '../attempt/rollback-reserve.ts';
 import type { Component } from '../executor/action.ts';
 import { type ExecutionParams, execute, UNRECORDED } from '../executor/executor.ts';
-import type { AttemptCommand, PreparedSteps } from '../record/attempt-command.ts';
 import { checksumsOf } from '../record/attempt-result.ts';
+import type { AttemptCommand, PreparedSteps } from '../record/upgrade-request.ts';
 
 const BEFORE_THE_STOP = UPGRADE_ACTIONS.slice(0, UPGRADE_ACTIONS.indexOf(stopNode));
 /** Each try copies the binary, so a host that keeps changing, or cannot be prepared, is left alone after these. */

@@ -3,17 +3,15 @@ import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-sy
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import { actionsWith } from '../actions/action-list.ts';
 import { readDocument } from '../actions/edited-configs.ts';
-import { startNode } from '../actions/start-node.ts';
-import { stopNode } from '../actions/stop-node.ts';
+import { startNode, stopNode } from '../actions/stop-and-start.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { Draining } from '../attempt/draining.ts';
 import type { Component, UpgradeAction } from '../executor/action.ts';
 import type { AttemptFailure } from '../executor/attempt-progress.ts';
 import { type Execution, UNRECORDED } from '../executor/executor.ts';
-import type { AttemptCommand } from '../record/attempt-command.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
-import { recordedRequest } from '../record/upgrade-request.ts';
+import { type AttemptCommand, recordedRequest } from '../record/upgrade-request.ts';
 
 /** One key of a config to change. */
 interface KeyChange {

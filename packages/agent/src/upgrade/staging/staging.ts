@@ -20,10 +20,9 @@ import { artifactFor, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.t
 import type { Component, UpgradeAction } from '../executor/action.ts';
 import { type ExecutionProgress, execute, UNRECORDED } from '../executor/executor.ts';
 import type { Activation } from '../fork/activation-trigger.ts';
-import type { AttemptCommand } from '../record/attempt-command.ts';
 import { type AttemptRecord, earlierSwap } from '../record/attempt-record.ts';
 import { refusal, resultOf } from '../record/attempt-result.ts';
-import { readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
+import { type AttemptCommand, readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { noteForkWarnings, offerToCosmovisor, surveyedAgain, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
 import { clearHaltHeight, resumeHaltHeight, setHaltHeight } from './halt-height.ts';
 import { moveAside, moveBack, removeAside } from './set-aside.ts';

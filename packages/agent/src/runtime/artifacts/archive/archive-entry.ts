@@ -36,30 +36,24 @@ export function archiveRefused(url: string, why: string, cause?: unknown): Runti
   return new RuntimeError('archive_refused', `${url} is refused: ${why}`, cause === undefined ? undefined : { cause });
 }
 
+const DECOMPRESSOR_ERRORS = [
+  [
+    /error code 6$/,
+    'its xz options are not supported: install the package xz-utils, or pack it with `xz --check=crc64` and no filter',
+  ],
+  [/error code 4$/, 'its xz dictionary exceeds 64 MiB, the limit without the xz program: install the package xz-utils'],
+  [/memory usage limit|too much memory/i, 'its dictionary exceeds the limit of 1 GiB: pack it with a smaller one'],
+] as const;
+
 /** Translates the archive libraries' errors for operators. Agent errors and disk errors pass through. */
 export function explainArchiveError(error: unknown, url: string, signal: AbortSignal): unknown {
   if (signal.aborted || error instanceof AgentError || !(error instanceof Error) || errnoOf(error) !== null)
     return error;
   const [, path] = /^(?:invalid relative path|absolute path): (.*)$/s.exec(error.message) ?? [];
   if (path !== undefined) return archiveRefused(url, `"${path}" points outside the archive`, error);
-  if (/error code 6$/.test(error.message)) {
-    return archiveRefused(
-      url,
-      'its xz options are not supported: install the package xz-utils, or pack it with `xz --check=crc64` and no filter',
-      error,
-    );
-  }
-  if (/error code 4$/.test(error.message)) {
-    return archiveRefused(
-      url,
-      'its xz dictionary exceeds 64 MiB, the limit without the xz program: install the package xz-utils',
-      error,
-    );
-  }
-  if (/memory usage limit|too much memory/i.test(error.message)) {
-    return archiveRefused(url, 'its dictionary exceeds the limit of 1 GiB: pack it with a smaller one', error);
-  }
-  return archiveRefused(url, `it can't be read (${error.message}): the archive is damaged or in another format`, error);
+  const [, why] = DECOMPRESSOR_ERRORS.find(([pattern]) => pattern.test(error.message)) ?? [];
+  const damaged = `it can't be read (${error.message}): the archive is damaged or in another format`;
+  return archiveRefused(url, why ?? damaged, error);
 }
 
 /** The error for an archive without the manifest's member. It lists some of the files that the archive has. */

@@ -12,6 +12,7 @@ import { walkArchive } from './walk-archive.ts';
 export async function readContents(download: ArchiveToRead): Promise<DownloadContents> {
   const { path, url } = download;
   if (await isDebianPackage(path)) return { kind: 'package' };
+  // An unknown format is a plain file. A read error is thrown again by the next read.
   if ((await archiveFormat(path, url).catch(() => null)) === null) {
     return { kind: 'file', platform: programPlatform(firstBytes(path, HEADER_BYTES)) };
   }

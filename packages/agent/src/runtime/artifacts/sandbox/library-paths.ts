@@ -10,6 +10,7 @@ const [SEGMENT_BYTES, ENTRY_BYTES, MAX_BYTES] = [56, 16, 65_536];
 /** Where the loader looks for a binary's libraries, apart from `LD_LIBRARY_PATH` and its defaults. */
 export async function libraryPathsOf(binary: string): Promise<string[]> {
   const files = (await namesInFolder('/etc/ld.so.conf.d')).map((name) => join('/etc/ld.so.conf.d', name));
+  // A directory that is missed here makes the trial run fail, and never pass.
   const configured = await Promise.all(
     ['/etc/ld.so.conf', ...files].map((file) => readTextIfThere(file).catch(() => null)),
   );

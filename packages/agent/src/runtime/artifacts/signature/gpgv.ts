@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { errnoOf } from '../../../errors/agent-error.ts';
+import { nullOn } from '../../../errors/agent-error.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { type Called, callProgram } from '../../../host/run-command.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
@@ -44,14 +44,10 @@ export async function verifyWithGpgv(
 }
 
 async function gpgv(args: readonly string[], signal: AbortSignal): Promise<Called> {
-  try {
-    return await callProgram('gpgv', args, signal);
-  } catch (cause) {
-    if (errnoOf(cause) !== 'ENOENT') throw cause;
-    const message =
-      'OpenPGP signatures are checked with gpgv, which this host lacks: install the gpgv or gnupg2 package';
-    throw new RuntimeError('signature_unsupported', message, { cause });
-  }
+  const called = await callProgram('gpgv', args, signal).catch(nullOn('ENOENT'));
+  if (called !== null) return called;
+  const message = 'OpenPGP signatures are checked with gpgv, which this host lacks: install the gpgv or gnupg2 package';
+  throw new RuntimeError('signature_unsupported', message);
 }
 
 /** The exit code is not enough: gpgv exits with 0 for an expired or revoked key. Its status lines say more. */

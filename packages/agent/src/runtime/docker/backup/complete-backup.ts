@@ -42,9 +42,7 @@ export async function reserveContainer(reserve: ReserveBuilder, engine: DockerAp
     docker.info(),
   );
   const root = info.DockerRootDir ?? '';
-  const mayWrite = await access(root, constants.W_OK).then(
-    () => true,
-    () => false,
-  );
+  const mayWrite = (await access(root, constants.W_OK).catch(() => null)) !== null; // Docker may be another user's
+
   if (mayWrite) await reserve.ballast(root, CONTAINER.bytes, CONTAINER.inodes);
 }

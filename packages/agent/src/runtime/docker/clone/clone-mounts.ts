@@ -15,7 +15,8 @@ export interface CloneMounts {
 export function cloneMounts(container: ContainerInspect): CloneMounts {
   const { HostConfig, Mounts } = container;
   const binds = HostConfig.Binds ?? [];
-  const volumeAt = new Map(Mounts.filter(isVolume).map((mount) => [mount.Destination, mount.Name]));
+  const volumes = Mounts.filter(({ Type }) => Type === 'volume');
+  const volumeAt = new Map(volumes.map((mount) => [mount.Destination, mount.Name]));
   const requests = (HostConfig.Mounts ?? []).map((request) => {
     const name = volumeAt.get(clean(request.Target));
     return request.Type === 'volume' && !request.Source && name !== undefined ? { ...request, Source: name } : request;
@@ -44,10 +45,6 @@ function asBind(mount: MountPoint): string[] {
     options.add(mount.Propagation);
   }
   return [[source, mount.Destination, [...options].join(',')].filter((part) => part !== '').join(':')];
-}
-
-function isVolume(mount: MountPoint): boolean {
-  return mount.Type === 'volume';
 }
 
 function clean(path: string): string {

@@ -1,4 +1,5 @@
 import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import { isWithin } from '../../../host/resolve-links.ts';
 import { type ContainerInspect, type ImageInspect, nameOf } from '../api/container-inspect.ts';
 
 /** Why a container can't be replaced by a clone without losing something; `reason` is what the operator reads. */
@@ -127,5 +128,5 @@ function lostFiles({ container, written, writableLayerLimit = WRITABLE_LAYER_LIM
 
 /** What a container may lose: temporary files and logs. */
 export function isTempOrLog(path: string): boolean {
-  return TEMP_AND_LOG.some((folder) => path === folder || path.startsWith(`${folder}/`));
+  return TEMP_AND_LOG.some((folder) => isWithin(folder, path));
 }

@@ -80,7 +80,7 @@ export async function pullImage(pull: Pull): Promise<void> {
 }
 
 async function pullOnce({ engine, image, credentials, options }: Pull): Promise<void> {
-  const progress = new PullProgress(options.onProgress);
+  const layers: Layers = new Map();
   await engine.call(
     `pull ${pinnedReference(image)}`,
     options.signal,
@@ -91,7 +91,7 @@ async function pullOnce({ engine, image, credentials, options }: Pull): Promise<
       for await (const line of linesOf(answer)) {
         // The status is already 200, so a later failure arrives as a line of the body.
         if (line.error !== undefined) throw Object.assign(new Error(line.error), { statusCode: 500 });
-        progress.take(line);
+        reportProgress(line, layers, options.onProgress);
       }
     },
     null,
@@ -108,43 +108,40 @@ async function* linesOf(stream: AsyncIterable<string | Buffer>): AsyncGenerator<
   if (rest.trim() !== '') yield JSON.parse(rest) as PullLine;
 }
 
+type Layers = Map<string, { current: number; total: number | null }>;
+
 /** Sums the progress of all layers. A layer reports its size only once its download has started. */
-class PullProgress {
-  readonly #layers = new Map<string, { current: number; total: number | null }>();
-  readonly #report: AcquireOptions['onProgress'];
-
-  constructor(report: AcquireOptions['onProgress']) {
-    this.#report = report;
-  }
-
-  take({ id, status, progressDetail }: PullLine): void {
-    if (id === undefined) return;
-    const known = this.#layers.get(id);
-    switch (status) {
-      case 'Pulling fs layer':
-      case 'Waiting':
-        this.#layers.set(id, known ?? { current: 0, total: null });
-        return;
-      case 'Downloading': {
-        const { current = known?.current ?? 0, total = known?.total ?? null } = progressDetail ?? {};
-        this.#layers.set(id, { current, total });
-        break;
-      }
-      case 'Download complete': {
-        const whole = known?.total ?? known?.current ?? 0;
-        this.#layers.set(id, { current: whole, total: whole });
-        break;
-      }
-      default:
-        return;
+function reportProgress(
+  { id, status, progressDetail }: PullLine,
+  byId: Layers,
+  report: AcquireOptions['onProgress'],
+): void {
+  if (id === undefined) return;
+  const known = byId.get(id);
+  switch (status) {
+    case 'Pulling fs layer':
+    case 'Waiting':
+      byId.set(id, known ?? { current: 0, total: null });
+      return;
+    case 'Downloading': {
+      const { current = known?.current ?? 0, total = known?.total ?? null } = progressDetail ?? {};
+      byId.set(id, { current, total });
+      break;
     }
-    const layers = [...this.#layers.values()];
-    const totals = layers.map(({ total }) => total);
-    this.#report({
-      receivedBytes: layers.reduce((sum, { current }) => sum + current, 0),
-      totalBytes: totals.includes(null) ? null : totals.reduce<number>((sum, total) => sum + (total ?? 0), 0),
-    });
+    case 'Download complete': {
+      const whole = known?.total ?? known?.current ?? 0;
+      byId.set(id, { current: whole, total: whole });
+      break;
+    }
+    default:
+      return;
   }
+  const layers = [...byId.values()];
+  const totals = layers.map(({ total }) => total);
+  report({
+    receivedBytes: layers.reduce((sum, { current }) => sum + current, 0),
+    totalBytes: totals.includes(null) ? null : totals.reduce<number>((sum, total) => sum + (total ?? 0), 0),
+  });
 }
 
 /** Capped exponential backoff with equal jitter, and at least `tooManyMs` after rate limiting. */

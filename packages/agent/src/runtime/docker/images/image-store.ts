@@ -173,18 +173,12 @@ function handleOf(artifact: WantedArtifact, location: string): ArtifactHandle {
 
 /** The refusals that need neither Docker nor a registry. */
 function requireAcceptable(artifact: WantedArtifact): void {
-  if (artifact.url !== '') requireSameDigest(artifact);
+  const { url, checksum } = artifact;
+  if ((parsePinned(url)?.digest ?? checksum) !== checksum) {
+    const why = `the image is named ${url}, but the expected digest is ${checksum}`;
+    throw new RuntimeError('checksum_mismatch', `${why}: correct the manifest so that they match`);
+  }
   if (artifact.signedBy !== undefined && artifact.signedBy.length > 0) throw unsigned(artifact);
-}
-
-/** A reference pinned to a digest other than the checksum would pull the wrong image. */
-function requireSameDigest({ url, checksum }: WantedArtifact): void {
-  const pinned = parsePinned(url);
-  if (pinned === null || pinned.digest === checksum) return;
-  throw new RuntimeError(
-    'checksum_mismatch',
-    `the image is named ${url}, but the expected digest is ${checksum}: correct the manifest so that they match`,
-  );
 }
 
 /** Image signatures cannot be verified here, so requiring one must fail. */

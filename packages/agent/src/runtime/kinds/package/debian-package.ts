@@ -16,8 +16,7 @@ import { lstatIfThere } from '../../tree/tree-entry.ts';
 import { copiesOf, type PackageBackup, readReleaseBackup, writeReleaseBackup } from '../release-backup.ts';
 import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf, requireStaged, verifyStaged } from '../trial-run.ts';
-import { installPackage, packageRefused, query, requireInstallable } from './dpkg.ts';
-import { DpkgLock } from './dpkg-lock.ts';
+import { DpkgLock, installPackage, packageRefused, query, requireInstallable } from './dpkg.ts';
 import { findKeptFiles, keepingFiles } from './kept-files.ts';
 import { repack } from './repack.ts';
 

@@ -1,11 +1,12 @@
 import { readdirSync } from 'node:fs';
-import { lstat, readlink, rm } from 'node:fs/promises';
+import { lstat, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { explainingHostErrors, HostError } from '../../../host/host-error.ts';
 import { requireReplaceable } from '../../../host/replaceable.ts';
 import { ancestorsOf, isWithin } from '../../../host/resolve-links.ts';
 import { makePrivately, ownersOf, takeOwnership } from '../../backup/private-copies.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import { linkAsFound } from '../../release/release-switch.ts';
 import { PLAN_FILE } from '../../service/plan-file.ts';
 import { copyTree, firstDamaged, syncTree } from '../../tree/copy-tree.ts';
 import { type InstalledRelease, identifyRelease, inventoryPath, rootOf } from '../../tree/inventory.ts';
@@ -61,7 +62,7 @@ export async function planSwitch(
     ...{ layout, root, binary, ...replaced, outgoing, added },
     samples: Object.fromEntries(data.map((entry) => [entry.path, contentOf(entry)])),
     link: link && {
-      found: { path: link.path, text: await readlink(link.path), ...(await ownerAndTime(link.path)) },
+      found: await linkAsFound(link.path),
       newRoot: staged.root,
       stays: [
         PLAN_FILE,
@@ -189,9 +190,4 @@ async function requireSameFileSystem(staging: string, { root, entries }: StagedT
       `${existing} is on another file system than ${dirname(staging)}: the files of a release must be on one, so that renames can switch them`,
     );
   }
-}
-
-async function ownerAndTime(path: string): Promise<{ uid: number; gid: number; mtimeMs: number }> {
-  const { uid, gid, mtimeMs } = await lstat(path);
-  return { uid, gid, mtimeMs };
 }

@@ -33,8 +33,7 @@ import { readReleaseBackup, type TreeBackup } from '../release-backup.ts';
 import type { ReleaseKind, ReleaseSettings, Trial } from '../release-kind.ts';
 import { libraryDirsOf, requireStaged, verifyStaged } from '../trial-run.ts';
 import { backUpTree, planSwitch } from './back-up-tree.ts';
-import { reservedTree, reserveTree } from './reserve-tree.ts';
-import { stageBackup } from './stage-backup.ts';
+import { reservedTree, reserveTree, stageBackup } from './stage-backup.ts';
 
 /** A release of several files: a binary with listed files, or a whole directory. In place, or behind a symlink. */
 export class FileTree implements ReleaseKind {
