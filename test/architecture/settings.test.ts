@@ -17,6 +17,7 @@ it('docs/reference/configuration.md and docs/operations name exactly the setting
     ...inDocument('packages/controlplane/src/auth/jwt-settings.ts'),
     ...inDocument('packages/controlplane/src/embedded/postgres-binaries.ts'),
     ...inDocument('packages/controlplane/src/embedded/temporal-server.ts'),
+    ...inDocument('packages/controlplane/src/embedded/temporal-download.ts'),
   ]);
   const reference = inDocument('docs/reference/configuration.md');
   const operations = ['install', 'upgrade', 'backup', 'monitoring'].flatMap((page) => [
