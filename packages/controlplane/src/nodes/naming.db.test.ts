@@ -2,7 +2,7 @@ import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testki
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parseManifest, parseProfile } from '../manifests/parse-file.ts';
-import { nameByOperator, nameRunningComponent, type VersionSources } from './naming.ts';
+import { nameByDiscovery, nameByOperator, nameRunningComponent, type VersionSources } from './naming.ts';
 
 const OLD = checksumOf('a');
 const NEW = checksumOf('b');
@@ -85,6 +85,14 @@ describe('nameRunningComponent', () => {
       binary_url: 'https://example.org/v1',
       binary_checksum: OLD,
     });
+  });
+
+  it.each([
+    ['v1.9.0', 'v1.9.0'],
+    ['2.0.0', 'v2.0.0'],
+  ])('lets a manifest respell a discovered version, but not replace it: %s', async (version, shown) => {
+    await nameByDiscovery(database.db, { nodeId, binaryName: 'cometbft', version, checksum: NEW }, 'system:test');
+    expect(await name(NEW)).toBe(shown);
   });
 
   it('identifies a version from a manifest', async () => {

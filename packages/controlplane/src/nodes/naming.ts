@@ -1,5 +1,6 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import { FileFormatError } from '@hoodcloud/contracts/files/yaml-file';
+import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import { contentsOf, type TargetArtifact } from '@hoodcloud/domain/release/target-artifact';
 import type { Db } from '../db/database.ts';
 import { appendEvent, nodeSubject } from '../events/append-event.ts';
@@ -51,6 +52,9 @@ export async function nameRunningComponent(
   if (known.node_state === 'maintenance' || isSettled) return known.binary_version;
   const named = await findVersion(db, sources, known.chain_profile_id, component);
   if (!named && unchanged) return known.binary_version;
+  // What the binary says of itself outweighs a manifest, which may name the wrong file.
+  if (unchanged && named?.source === 'manifest' && compareVersions(known.binary_version ?? '', named.version))
+    return known.binary_version;
   await storeVersion(db, component, named);
   if (named) await appendNamed(db, component, named.version, named.source, 'system:naming');
   return named?.version ?? null;

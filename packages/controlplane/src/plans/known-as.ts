@@ -1,4 +1,4 @@
-import { versionKey } from '@hoodcloud/domain/release/find/version-scheme';
+import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
@@ -32,5 +32,6 @@ export async function knownAs(
      order by 1`.execute(db);
   const versions = rows.flatMap(({ version }) => version ?? []);
   const scheme = await chains.versionScheme(request.chain_profile_id, binary);
-  return versions.some((version) => versionKey(version, scheme) === versionKey(target, scheme)) ? [] : versions;
+  // Names that cannot be compared, such as a tag and a version number, may mean one release.
+  return versions.every((version) => compareVersions(version, target, scheme)) ? versions : [];
 }
