@@ -267,6 +267,15 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
     expect((await must<string[]>('logTail')).join()).not.toContain('cannot open database');
   });
 
+  it('gives the last lines of a long log, not the first since the start', async () => {
+    await install(unitFile(RUNS));
+    await must('hold');
+    await must('stop');
+    await host.writeFile(PROGRAM, '#!/bin/sh\nseq 1000\nexec sleep infinity\n', 0o755);
+    await must('start');
+    await expect.poll(() => must('logTail'), { timeout: 30_000 }).toContain('1000');
+  });
+
   it("gives no other service's lines as the log of a unit that has never run", async () => {
     await host.writeFile('/etc/systemd/system/unused.service', unitFile(`ExecStart=${PROGRAM} infinity`));
     await host.must('systemctl', 'daemon-reload');

@@ -55,7 +55,7 @@ export class UnitLog {
    */
   async tail(maxLines: number, invocationId: string): Promise<string[]> {
     const since = await this.#since();
-    if (since !== null) return this.#read(maxLines, [`--since=@${since}`, ...this.#ofUnit(true)]);
+    if (since !== null) return this.#read(maxLines, this.#ofUnit(true), since);
     // Without a filter, journalctl would answer with the lines of every service on the host.
     if (invocationId === '') return this.#read(maxLines, this.#ofUnit(true));
     const ofManager = this.#scope.user === null ? [] : ['+', `USER_INVOCATION_ID=${invocationId}`];
@@ -66,7 +66,7 @@ export class UnitLog {
   async errorLine(): Promise<string | undefined> {
     const since = await this.#since();
     if (since === null) return undefined;
-    return errorLine(await this.#read(REPORTED_LINES, [`--since=@${since}`, ...this.#ofUnit(false)]));
+    return errorLine(await this.#read(REPORTED_LINES, this.#ofUnit(false), since));
   }
 
   /** systemd's last lifecycle event for the unit in this boot; null when the journal has none. */
@@ -93,16 +93,20 @@ export class UnitLog {
     return managerToo ? [...own, '+', `USER_UNIT=${unit}`, `_UID=${user.uid}`] : own;
   }
 
-  async #read(maxLines: number, filter: readonly string[]): Promise<string[]> {
+  async #read(maxLines: number, filter: readonly string[], since?: string): Promise<string[]> {
     // flush the last lines of a process that just died
     await call('journalctl', ['--sync'], AbortSignal.timeout(TIMEOUT_MS));
     const options = ['--no-pager', '--quiet', '--boot', '--output=cat', `--lines=${maxLines}`];
+    if (since !== undefined) options.push(`--since=@${since}`);
     const called = await call('journalctl', [...options, ...filter], AbortSignal.timeout(TIMEOUT_MS));
     if (called.code !== 0) {
       const sentence = `the journal of ${this.#unit} cannot be read: ${called.stderr.trim()}`;
       throw new RuntimeError('journal_unreadable', sentence);
     }
-    return called.stdout.split('\n').filter((line) => line !== '');
+    const lines = called.stdout.split('\n').slice(0, -1);
+    // With --since, systemd 252 gives the first lines. If there are that many, the last ones are recent enough anyway.
+    if (since !== undefined && lines.length >= maxLines) return this.#read(maxLines, filter);
+    return lines.slice(-maxLines).filter((line) => line !== '');
   }
 
   /** Seconds since 1970, down to the microsecond. */
