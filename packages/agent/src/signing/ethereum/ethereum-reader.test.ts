@@ -142,7 +142,7 @@ it('stops following keys that have moved to another host', async () => {
 
 it.each([
   [10_000, /^$/, 10],
-  [100, /POST.*validators/, 5],
+  [100, /POST.*validators/, 6],
 ])('looks up %d keys once an epoch, in batches', async (count, lacking, requests) => {
   [loaded, refused, now] = [[...Array(count).keys()], [lacking, 405], beacon.startOf(10.5 * 32)];
   expect(await runTo(10.75)).toMatchObject({ keys: { count } });
