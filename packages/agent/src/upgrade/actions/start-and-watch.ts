@@ -33,8 +33,11 @@ export async function startAndWatch(start: Start, wanted: string | null): Promis
   const signal = AbortSignal.any([start.signal, timeoutSignal(budgets.startMs)]);
   for (;;) {
     const { stableMs, toleratedRestarts } = budgets;
-    await runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: true });
-    const status = await watchNode(start, wanted);
+    const isWrapped = await seesWrapper(
+      runtime,
+      runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: true }),
+    );
+    const status = await watchNode(start, wanted, isWrapped);
     if (status.activating && signal.aborted) return 'activating';
     if (status.state === 'running') return 'running';
     if (budgets.toleratedRestarts === 0 || signal.aborted)
@@ -42,8 +45,21 @@ export async function startAndWatch(start: Start, wanted: string | null): Promis
   }
 }
 
+/** Whether the service ran without its node during the start. The runtime's stable time was then partly a script's. */
+async function seesWrapper(runtime: Start['runtime'], starting: Promise<unknown>): Promise<boolean> {
+  const started = starting.then(() => true);
+  let isWrapped = false;
+  while (runtime.runtimeType !== 'docker' && !(await Promise.race([started, sleep(2 * POLL_MS, false)]))) {
+    const status = await runtime.status().catch(() => null); // the start reports what is wrong
+    isWrapped = status?.state === 'running' && status.runningChecksum === null;
+    if (status?.state === 'running') break;
+  }
+  await started;
+  return isWrapped;
+}
+
 /** @returns the status in which the node is stable, or in which the service has left `running` */
-async function watchNode(start: Start, wanted: string | null): Promise<RuntimeStatus> {
+async function watchNode(start: Start, wanted: string | null, isWrapped: boolean): Promise<RuntimeStatus> {
   const { runtime, budgets, before, signal, onProgress } = start;
   let first: RuntimeStatus | undefined;
   const upMs = nodeUptime();
@@ -59,7 +75,11 @@ async function watchNode(start: Start, wanted: string | null): Promise<RuntimeSt
         `the node exited and was restarted (tolerated_restarts is ${budgets.toleratedRestarts})`,
       );
     }
-    if (!willRestart && runningChecksum !== null && (await upMs(status, status === first)) >= budgets.stableMs) {
+    if (
+      !willRestart &&
+      runningChecksum !== null &&
+      (await upMs(status, status === first && !isWrapped)) >= budgets.stableMs
+    ) {
       if (wanted === null || runningChecksum === wanted) return status;
       // An unknown binary gets the whole time: it may be a launcher that has the node's name.
       const isKnown = [before.runningChecksum, before.installedChecksum].includes(runningChecksum);
