@@ -62,7 +62,7 @@ export async function loadFactsOfStart(
     .where((where) =>
       where.or([
         where('node_id', 'in', [...nodeIds, oneBegun(db, rollout.id)]),
-        ...(rollout.max_in_flight === null && rollout.direction === 'upgrade'
+        ...(rollout.max_in_flight === null && rollout.direction !== 'rollback'
           ? []
           : [where('status', 'in', ['in_progress', 'validating'])]),
       ]),
