@@ -31,6 +31,7 @@ import { SigningWatch } from '../signing/watch/signing-watch.ts';
 import { type AgentCredential, currentSecret, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';
+import { KeptDownWatch } from '../upgrade/attempt/kept-down.ts';
 import { expireCheckpoints } from '../upgrade/checkpoint-expiry.ts';
 import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import { haltNoticeReader } from '../upgrade/fork/halt-notice.ts';
@@ -150,6 +151,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     onResult: (result) => {
       router.onResult(result);
       for (const recovery of recoveries) recovery.wake();
+      for (const one of keptDown) void one.watch(signal);
     },
   };
   const stagedCommands = await StagedCommands.open(config.state_dir);
@@ -173,6 +175,9 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
     const isStaged = async () => (await stagedCommands.of(component.binaryName)) !== null;
     return new DiskRecovery({ environment, handler, component, runsAttempts, isStaged });
   });
+  const keptDown: KeptDownWatch[] = components.map(
+    (component) => new KeptDownWatch(environment, component, (work) => handler.inTurn(component, work)),
+  );
   const hand: LocalRollback = new LocalRollback({
     store,
     handler,
@@ -255,6 +260,7 @@ async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: A
   });
   const activated = activations.run(signal);
   for (const recovery of recoveries) void recovery.run(signal);
+  for (const one of keptDown) void one.watch(signal);
   for (const component of components) void expireCheckpoints(environment, component, signal);
   const closeSocket = await serveLocalSocket(config.state_dir, hand, log);
   log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'agent started');

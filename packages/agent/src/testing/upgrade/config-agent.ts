@@ -14,6 +14,7 @@ import { pino } from 'pino';
 import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { checksumOf } from '../../host/file-hash.ts';
+import { KeptDownWatch } from '../../upgrade/attempt/kept-down.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
 import { Staging } from '../../upgrade/staging/staging.ts';
@@ -65,6 +66,17 @@ export class ConfigAgent {
     await handler.resume();
     await handler.idle();
     return results.at(-1);
+  }
+
+  /** Resolves when the agent no longer takes the node for kept down by an undo. */
+  async watchKeptDown(signal: AbortSignal): Promise<void> {
+    const { handler } = await this.#start();
+    const component = handler.component('node');
+    const environment = {
+      store: await AttemptStore.open(this.#folder, () => undefined),
+      log: pino({ level: 'silent' }),
+    };
+    await new KeptDownWatch(environment, component, (work) => handler.inTurn(component, work)).watch(signal);
   }
 
   get dataDir(): string {

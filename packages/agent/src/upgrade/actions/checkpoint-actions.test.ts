@@ -68,6 +68,26 @@ it('does not start a node that its operator had stopped, when a fixed release fo
   expect([host.installed, agent.starts()]).toEqual([fixed.checksum, 0]);
 });
 
+it.for([true, false])(
+  'starts a kept-down node unless it was started and stopped by hand: %s',
+  async (byHand, { signal }) => {
+    const { agent, host, release } = await migratingNode();
+    await agent.send(UPGRADE, DAMAGES);
+    await agent.checkpoints().delete('first');
+    await agent.send(COMPENSATE, {});
+    if (byHand) {
+      host.wanted = true;
+      host.spawn();
+    }
+    await agent.watchKeptDown(byHand ? signal : AbortSignal.timeout(200));
+    host.wanted = false;
+    host.process = null;
+    const fixed = release('fixed');
+    const result = await agent.send(UPGRADE, { attemptId: 'second', artifact: fixed });
+    expect([host.installed, result?.leftStopped, host.process === null]).toEqual([fixed.checksum, byHand, byHand]);
+  },
+);
+
 it('goes on without a checkpoint and says so, unless one is required', async () => {
   const { agent, host, old } = await migratingNode();
   const required = await agent.send(UPGRADE, { attemptId: 'strict', checkpoint: { mode: 'required', paths: ['db'] } });

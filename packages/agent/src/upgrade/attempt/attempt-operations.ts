@@ -28,6 +28,7 @@ import {
 import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
+import { keptDownBy } from './kept-down.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
 
@@ -119,10 +120,7 @@ export class AttemptOperations {
     const { store, now } = this.#environment;
     const record = await beginAttempt(order, now());
     if (record.before.wantedRunning) return record;
-    const latest = (await store.list()).find(
-      ({ binaryName, outcome }) => binaryName === record.binaryName && outcome !== 'rolled_back',
-    );
-    return latest?.progress.staysDown && latest.before.wantedRunning
+    return (await keptDownBy(store, record.binaryName))
       ? { ...record, before: { ...record.before, wantedRunning: true, crashed: true } }
       : record;
   }

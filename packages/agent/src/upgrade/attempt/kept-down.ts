@@ -1,0 +1,62 @@
+import { pause } from '../../host/timers.ts';
+import type { Component } from '../executor/action.ts';
+import type { AttemptRecord } from '../record/attempt-record.ts';
+import type { AttemptStore } from '../record/attempt-store.ts';
+import type { RunEnvironment } from './attempt-run.ts';
+
+const POLL_MS = 1_000;
+
+/** The attempt whose undo keeps down a node that was meant to run. */
+export async function keptDownBy(store: AttemptStore, binaryName: string): Promise<AttemptRecord | null> {
+  const latest = (await store.list()).find((one) => one.binaryName === binaryName && one.outcome !== 'rolled_back');
+  return latest?.progress.staysDown && latest.before.wantedRunning ? latest : null;
+}
+
+/**
+ * Notices when someone starts a node that an undo kept down. A later stop is then the operator's, who may have moved
+ * the validator elsewhere, so the next upgrade must not start it.
+ */
+export class KeptDownWatch {
+  readonly #environment: Pick<RunEnvironment, 'store' | 'log'>;
+  readonly #component: Component;
+  readonly #inTurn: (work: () => Promise<void>) => Promise<void>;
+  #watching: Promise<void> = Promise.resolve();
+
+  constructor(
+    environment: Pick<RunEnvironment, 'store' | 'log'>,
+    component: Component,
+    inTurn: (work: () => Promise<void>) => Promise<void>,
+  ) {
+    this.#environment = environment;
+    this.#component = component;
+    this.#inTurn = inTurn;
+  }
+
+  /** Call at startup and after each result. Resolves once the node is not kept down, and never rejects. */
+  watch(signal: AbortSignal): Promise<void> {
+    this.#watching = this.#watching.then(async () => {
+      while (!signal.aborted && (await this.#look())) await pause(POLL_MS, signal, { ref: false });
+    });
+    return this.#watching;
+  }
+
+  /** @returns whether to look again */
+  async #look(): Promise<boolean> {
+    const { store, log } = this.#environment;
+    const { binaryName, runtime } = this.#component;
+    try {
+      const seen = await keptDownBy(store, binaryName);
+      if (seen === null) return false;
+      if (seen.outcome === null || (await runtime.status()).mainPid === null) return true;
+      await this.#inTurn(async () => {
+        const record = await keptDownBy(store, binaryName);
+        if (record?.attemptId !== seen.attemptId) return;
+        delete record.progress.staysDown;
+        await store.save(record);
+      });
+    } catch (error) {
+      log.debug({ err: error, component: binaryName }, 'could not check whether the node is still kept down');
+    }
+    return true;
+  }
+}
