@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { compareVersions, isNewerThanSome, isSameMinor } from './compare-versions.ts';
+import { compareVersions, hasSuffix, isNewerThanSome, isSameMinor } from './compare-versions.ts';
 
 it.each([
   ['v1.9.0', '1.10.0'],
@@ -39,4 +39,9 @@ it('is a total order of versions', () => {
     return sorted.every((a, at) => sorted.slice(at).every((b) => (compareVersions(a, b) ?? 1) <= 0));
   });
   fc.assert(property, { seed: 1, numRuns: 300 });
+});
+
+it('a suffix is seen after a prefix or an underscore, and a patch number is none', () => {
+  const tags = ['mainnet-v1.2.3-hotfix', 'v1.2.3_hotfix', 'mainnet-v1.2.3', 'stable2512-2'];
+  expect(tags.map(hasSuffix)).toEqual([true, true, false, false]);
 });

@@ -119,9 +119,9 @@ export function isNewer(to: string | null, from: string | null, scheme?: Version
   return ['patch', 'minor', 'major'].includes(versionStep(from, to, scheme));
 }
 
-/** Whether a version has a suffix after a hyphen. That makes it a pre-release or a variant, such as `-mocha`. */
+/** Whether a version has a suffix. That makes it a pre-release or a variant, such as `-mocha`. */
 export function hasSuffix(version: string): boolean {
-  return /^[\d.]+-/.test(bareVersion(version));
+  return /^[\d.]+-|\d[-_][a-z]/.test(bareVersion(version));
 }
 
 export interface DatedVersion {
