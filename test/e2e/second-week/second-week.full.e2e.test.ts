@@ -165,7 +165,7 @@ describe.skipIf(!dockerAvailable())('the second week, with the installed package
     const upgrade = type(server, 'hoodctl agent upgrade', 1);
     await until('the canary to start', () => alpha.sh('ls /var/lib/hoodcloud/self-upgrade/order.json'));
     await alpha.sh('systemctl stop litecoind');
-    expect(await upgrade).toContain('is no longer reported as healthy. The host runs its previous agent.');
+    expect(await upgrade).toMatch(/is no longer reported as healthy\..* The host runs its previous agent\./);
     expect(await runningAgents()).toEqual(agents);
     await alpha.sh('systemctl start litecoind');
   });
