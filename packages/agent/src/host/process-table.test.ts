@@ -37,9 +37,12 @@ it('treats a different start time as a different process, because pids are reuse
 
 it('treats a zombie as dead', async () => {
   // A parent that never reaps its child.
-  const parent = spawn('sh', ['-c', 'sleep 0 & echo $!; exec sleep 600'], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const parent = spawn('sh', ['-c', 'sleep 600 & echo $!; exec sleep 600'], { stdio: ['ignore', 'pipe', 'ignore'] });
   const [line] = (await once(parent.stdout, 'data')) as [Buffer];
   const zombie = Number(line.toString());
+  // Until its exec, the shell would reap the child.
+  await expect.poll(() => executableOf(parent.pid)).toMatch(/sleep$/);
+  process.kill(zombie, 'SIGKILL');
   await expect.poll(async () => (await readProcess(zombie))?.zombie).toBe(true);
   const entry = await readProcess(zombie);
   expect(await isAlive({ pid: zombie, startedAt: entry?.startedAt ?? 0 })).toBe(false);
