@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { type Preset, type Query, type Recognition } from '@hoodcloud/contracts/presets/clients/preset';
+import type { Preset, Query, Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import { optionValues } from '../../discovery/commands/arguments.ts';
@@ -10,7 +10,7 @@ import { AgentError } from '../../errors/agent-error.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { probeOf } from '../../probes/component-probes.ts';
 import { query, valueAt } from '../../probes/json-request.ts';
-import { type ActionParams } from '../executor/action.ts';
+import type { ActionParams } from '../executor/action.ts';
 
 export type ClientCheck = Pick<
   ActionParams,
