@@ -93,7 +93,7 @@ async function noteMissingMethods(
   }
 }
 
-/** The release's further files, if the node is told to look for them elsewhere than beside its binary. */
+/** The release's further files, if the node is set to look for them elsewhere than beside its binary. */
 function releaseFilesOf(settings: ClientSettings, installPath: string): string[] {
   const { files_option, preset } = settings.client;
   const written = files_option && settings.value({ options: [files_option] });
