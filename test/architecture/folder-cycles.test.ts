@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { folderCycles } from './folder-cycles.ts';
+import { fileCycles, folderCycles } from './folder-cycles.ts';
 import { readImports } from './read-imports.ts';
 
 const imports = readImports(resolve(import.meta.dirname, '../..'), ['packages']);
@@ -9,6 +9,17 @@ const withPlanted = (file, specifier) =>
 
 it('the folders of every package import each other one way', () => {
   expect(folderCycles(imports)).toEqual([]);
+});
+
+it('source files import each other one way', () => {
+  expect(fileCycles(imports)).toEqual([]);
+});
+
+it('a cycle planted between two files of a folder is found', () => {
+  const planted = { file: 'packages/domain/src/health/health-input.ts', line: 1, specifier: './startup.ts' };
+  expect(fileCycles([...imports, planted])).toEqual([
+    expect.stringContaining('health-input.ts:1 imports ./startup.ts'),
+  ]);
 });
 
 it.each([

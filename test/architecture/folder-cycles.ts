@@ -13,9 +13,25 @@ type Graph = Map<string, Map<string, Import>>;
  */
 export function folderCycles(imports: readonly Import[]): string[] {
   return [...graphsByDirectory(imports)].flatMap(([directory, graph]) => {
-    const steps = findCycle(graph).map(({ file, line, specifier }) => `${file}:${line} imports ${specifier}`);
+    const steps = findCycle(graph).map(stepText);
     return steps.length === 0 ? [] : [`folders of ${directory} import each other: ${steps.join('; ')}`];
   });
+}
+
+/** A message if source files import each other in a cycle. Type imports count here too. */
+export function fileCycles(imports: readonly Import[]): string[] {
+  const graph: Graph = new Map();
+  for (const it of imports) {
+    const imported = target(it);
+    if (imported === undefined || isTest(it.file)) continue;
+    graph.set(it.file, (graph.get(it.file) ?? new Map()).set(imported, it));
+  }
+  const steps = findCycle(graph).map(stepText);
+  return steps.length === 0 ? [] : [`files import each other: ${steps.join('; ')}`];
+}
+
+function stepText({ file, line, specifier }: Import): string {
+  return `${file}:${line} imports ${specifier}`;
 }
 
 function graphsByDirectory(imports: readonly Import[]): Map<string, Graph> {

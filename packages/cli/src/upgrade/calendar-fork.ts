@@ -6,15 +6,8 @@ import { allPages } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
 import { confirm } from '../command/questions.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
-import type { Upgrade } from './upgrade-manifest.ts';
+import type { CalendarFork, Upgrade } from './upgrade-manifest.ts';
 import { runningVersions } from './upgrade-target.ts';
-
-/** A fork at a height, and its entry in the calendar. */
-export interface CalendarFork {
-  readonly plan: string | null;
-  readonly height: number;
-  readonly upcoming: UpcomingUpgradeView;
-}
 
 /**
  * The fork in the chain's calendar that this upgrade is for: the one that `--fork-plan` names, or the one whose

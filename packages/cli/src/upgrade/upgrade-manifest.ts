@@ -1,6 +1,7 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
 import type { PutManifestInput } from '@hoodcloud/contracts/http/stored-manifests';
+import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { knownForkText } from '@hoodcloud/domain/fork/known-fork';
 import { ANY_NODE_TYPE, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
@@ -11,10 +12,16 @@ import type { CommandIo } from '../command/command-io.ts';
 import { choose } from '../command/questions.ts';
 import { CliError } from '../core/cli-error.ts';
 import type { SourceAccess } from '../imports/release-access.ts';
-import type { CalendarFork } from './calendar-fork.ts';
 import { upgradeIdOf, upgradeManifest } from './manifest-text.ts';
 import { describesRelease, type UpgradeFlags } from './upgrade-flags.ts';
 import { isSameRelease, typesBehind, type UpgradeTarget } from './upgrade-target.ts';
+
+/** A fork at a height, and its entry in the calendar. */
+export interface CalendarFork {
+  readonly plan: string | null;
+  readonly height: number;
+  readonly upcoming: UpcomingUpgradeView;
+}
 
 /** One run of `hoodctl upgrade`. */
 export interface Upgrade {

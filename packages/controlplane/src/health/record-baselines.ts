@@ -1,5 +1,6 @@
 import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
-import { type Baseline, baselineOf } from '@hoodcloud/domain/health/baseline';
+import { baselineOf } from '@hoodcloud/domain/health/baseline';
+import type { Baseline } from '@hoodcloud/domain/health/health-input';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { writeBaselines } from '../health-checks/check-results.ts';

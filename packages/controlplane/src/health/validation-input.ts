@@ -1,5 +1,5 @@
+import type { UpgradeKind } from '@hoodcloud/domain/health/health-input';
 import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health/health-input';
-import type { UpgradeKind } from '@hoodcloud/domain/health/startup';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { KnownChain } from './chain-evaluators.ts';
 import { rulesOf } from './chain-health.ts';

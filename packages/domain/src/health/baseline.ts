@@ -2,35 +2,7 @@ import type { Signing } from '../signing/signing.ts';
 import { isRemoved, isValidator } from '../signing/signing-status.ts';
 import { MARKS, MISS_LIMIT, missedInARow, missesMost } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
-import type { HealthReading } from './health-input.ts';
-
-/** A node's health before its upgrade. Null fields were not in the readings. */
-export interface Baseline {
-  readonly healthy: boolean | null;
-  readonly synced: boolean | null;
-  readonly ready: boolean | null;
-  /** The runtime's own health check passed. */
-  readonly runtimeHealthy: boolean | null;
-  /** The height is expected to grow after the upgrade. */
-  readonly heightGrowing: boolean;
-  /** Average time between the heights that were seen, in milliseconds. */
-  readonly blockIntervalMs: number | null;
-  /** Other components of the node that were not running. */
-  readonly othersDown: readonly string[];
-  /** Other components that were healthy. Baselines that earlier releases stored lack this field and those below. */
-  readonly othersWell?: readonly string[];
-  readonly height?: number | null;
-  readonly network?: string | null;
-  readonly signing?: SigningBaseline | null;
-}
-
-/** Who a node was before its upgrade, and whether it signed. */
-export interface SigningBaseline extends Pick<Signing, 'unit' | 'lastTurn' | 'keys' | 'signedAs' | 'standing'> {
-  readonly isValidator: boolean;
-  readonly mustSign: boolean;
-  /** It must sign, and did not miss most of its turns. */
-  readonly wasSteady: boolean;
-}
+import type { Baseline, HealthReading, SigningBaseline } from './health-input.ts';
 
 /** This many of the last readings vote, so that one outlier does not set the baseline. */
 const VOTES = 3;

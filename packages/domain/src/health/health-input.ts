@@ -1,9 +1,8 @@
 import type { Reason } from '../reasons/reasons.ts';
 import type { Signing } from '../signing/signing.ts';
 import type { ApplicationHealth, NodeState, SyncStatus } from '../state/node-state.ts';
-import type { Baseline } from './baseline.ts';
+import type { MigrationType } from '../state/rollout-strategy-name.ts';
 import type { ChainFacts } from './chain-height.ts';
-import type { UpgradeKind } from './startup.ts';
 
 /** One raw heartbeat of a component, as the control plane evaluated it. Times are epoch milliseconds. */
 export interface HealthReading {
@@ -55,6 +54,34 @@ export interface HealthReading {
   readonly ownVote?: boolean | null;
 }
 
+/** A node's health before its upgrade. Null fields were not in the readings. */
+export interface Baseline {
+  readonly healthy: boolean | null;
+  readonly synced: boolean | null;
+  readonly ready: boolean | null;
+  /** The runtime's own health check passed. */
+  readonly runtimeHealthy: boolean | null;
+  /** The height is expected to grow after the upgrade. */
+  readonly heightGrowing: boolean;
+  /** Average time between the heights that were seen, in milliseconds. */
+  readonly blockIntervalMs: number | null;
+  /** Other components of the node that were not running. */
+  readonly othersDown: readonly string[];
+  /** Other components that were healthy. Baselines that earlier releases stored lack this field and those below. */
+  readonly othersWell?: readonly string[];
+  readonly height?: number | null;
+  readonly network?: string | null;
+  readonly signing?: SigningBaseline | null;
+}
+
+/** Who a node was before its upgrade, and whether it signed. */
+export interface SigningBaseline extends Pick<Signing, 'unit' | 'lastTurn' | 'keys' | 'signedAs' | 'standing'> {
+  readonly isValidator: boolean;
+  readonly mustSign: boolean;
+  /** It must sign, and did not miss most of its turns. */
+  readonly wasSteady: boolean;
+}
+
 /** One thing that a reading must show. */
 export interface HealthCriterion {
   readonly fails: (reading: HealthReading, input: HealthInput) => boolean;
@@ -71,6 +98,9 @@ export interface PeerHeights {
   /** When one of these last grew. */
   readonly untouchedGrewAt: number | null;
 }
+
+/** What an upgrade may do to the node's data at its first start, which decides what a timer may do to the node. */
+export type UpgradeKind = MigrationType | 'fork';
 
 /** How strict a validation is; a chain's files may give other numbers. Durations in milliseconds. */
 export interface HealthPolicy {

@@ -1,9 +1,5 @@
-import type { MigrationType } from '../state/rollout-strategy-name.ts';
 import { hasMainProcess, runsExpectedVersion } from './health-criteria.ts';
 import type { HealthInput, HealthPolicy, HealthReading } from './health-input.ts';
-
-/** What an upgrade may do to the node's data at its first start, which decides what a timer may do to the node. */
-export type UpgradeKind = MigrationType | 'fork';
 
 const MIGRATION_STARTUP_MS = 600_000;
 

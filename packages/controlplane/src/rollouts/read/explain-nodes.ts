@@ -11,7 +11,7 @@ import { isOnline } from '../../nodes/liveness.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
-import type { RolloutNodeRow } from './rollout-node-read-model.ts';
+import type { RolloutNodeRow } from './select-nodes.ts';
 import { type UsualSteps, usualSteps } from './usual-steps.ts';
 
 export interface RowsToExplain {

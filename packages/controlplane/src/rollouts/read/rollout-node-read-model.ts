@@ -7,7 +7,6 @@ import {
 } from '@hoodcloud/contracts/http/rollout-node-views';
 import { failureClassOf } from '@hoodcloud/domain/attempt/failure-class';
 import { isFailure } from '@hoodcloud/domain/rollout/snapshot/decision-context';
-import { AGENT_OPERATIONS, type AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
 import { containsText, type Db } from '../../db/database.ts';
 import { decodeCursor, toPage } from '../../http/page-cursor.ts';
@@ -17,9 +16,7 @@ import { missedView } from '../../nodes/signing-view.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
 import { explainNodes } from './explain-nodes.ts';
-
-/** Nodes skipped at the start belong to no batch (-1) and come last. */
-const BATCH_ORDER = sql<number>`case when rn.batch_index < 0 then 2147483647 else rn.batch_index end`;
+import { BATCH_ORDER, type RolloutNodeRow, selectNodes } from './select-nodes.ts';
 
 /** One page of a rollout's nodes, batch by batch, in the order of their names. */
 export async function listRolloutNodes(
@@ -73,72 +70,6 @@ export async function findRolloutNodeLogs(db: Db, rolloutId: string, nodeId: str
     .executeTakeFirst();
   return row ? { node_id: nodeId, node_name: row.name, lines: row.log_tail as string[] } : null;
 }
-
-function selectNodes(db: Db, rolloutId: string) {
-  return db
-    .selectFrom('rollout_nodes as rn')
-    .innerJoin('rollouts as r', 'r.id', 'rn.rollout_id')
-    .innerJoin('nodes as n', 'n.id', 'rn.node_id')
-    .leftJoin('node_components as c', (join) =>
-      join.onRef('c.node_id', '=', 'rn.node_id').onRef('c.binary_name', '=', 'r.binary_name'),
-    )
-    .leftJoinLateral(
-      (eb) =>
-        eb
-          .selectFrom('agent_commands as ac')
-          .selectAll()
-          .whereRef('ac.rollout_node_id', '=', 'rn.id')
-          .where('ac.operation', 'in', [...AGENT_OPERATIONS])
-          .orderBy('ac.created_at', 'desc')
-          .limit(1)
-          .as('cmd'),
-      (join) => join.onTrue(),
-    )
-    .leftJoinLateral(
-      (eb) =>
-        eb
-          .selectFrom('health_validations as v')
-          .select(['v.reasons', 'v.attempt_id', 'v.watch_until', 'v.watch_reason', 'v.regressed_at'])
-          .whereRef('v.rollout_node_id', '=', 'rn.id')
-          .orderBy('v.created_at', 'desc')
-          .limit(1)
-          .as('health'),
-      (join) => join.onTrue(),
-    )
-    .selectAll('rn')
-    .select([
-      BATCH_ORDER.as('batch_order'),
-      'r.stage',
-      'n.name as node_name',
-      'n.state as node_state',
-      'n.last_heartbeat_at',
-      'n.height',
-      'c.running_checksum as current_checksum',
-      'cmd.attempt_id as command_attempt_id',
-      sql<AgentOperation | null>`cmd.operation`.as('operation'),
-      'cmd.status as command_status',
-      'cmd.action_index',
-      'cmd.action_name',
-      'cmd.progress_pct',
-      'cmd.progress_note',
-      'cmd.progress_at',
-      'cmd.action_since',
-      'cmd.created_at as command_created_at',
-      'cmd.delivered_at',
-      'cmd.acknowledged_at',
-      'cmd.deadline_at',
-      'cmd.late_result',
-      'health.watch_until',
-      'health.watch_reason',
-      'health.regressed_at',
-      'health.reasons as health_reasons',
-      'health.attempt_id as health_attempt_id',
-    ])
-    .where('rn.rollout_id', '=', rolloutId);
-}
-
-/** A node's row in a rollout, with its latest command and health check. */
-export type RolloutNodeRow = Awaited<ReturnType<ReturnType<typeof selectNodes>['executeTakeFirstOrThrow']>>;
 
 function nodeView(row: RolloutNodeRow, why: readonly ReasonView[], now: Date): RolloutNodeView {
   return {
