@@ -205,11 +205,11 @@ export class ContainerService {
     const asked = this.#parts.engine
       .call(`stop ${this.name}`, null, (docker) => docker.getContainer(Id).stop({ t: -1 }), null)
       .catch(nullOnStatus(304, 404)) // it had exited, or was removed
-
       .finally(() => {
         this.#stopping = null;
       });
-    asked.catch(() => undefined); // after a stop timeout nothing awaits it this.#stopping = asked;
+    asked.catch(() => undefined); // after a stop timeout nothing awaits it
+    this.#stopping = asked;
   }
 
   /** Whether Docker has sent the container its stop signal since it last started. */
