@@ -21,6 +21,7 @@ describe('toProblem', () => {
     ['a race for a chain', databaseError('23505', 'one_active_rollout_per_chain'), 409, 'rollout_active'],
     ['an unforeseen identity', databaseError('23505', 'other'), 409, 'conflict'],
     ['a database that shuts down', databaseError('57P01'), 503, 'database_unavailable'],
+    ['the loser of a deadlock, which changed nothing', databaseError('40P01'), 503, 'overloaded'],
     ['a database that is away', Object.assign(new Error('x'), { code: 'ECONNREFUSED' }), 503, 'database_unavailable'],
     ['an unexpected error', new Error('secret detail'), 500, 'internal_error'],
     ['a thrown string', 'secret detail', 500, 'internal_error'],

@@ -45,6 +45,7 @@ const UNIQUE: Readonly<Record<string, { code: string; detail: string }>> = {
 
 /** Transient errors: the database is unreachable or shutting down. */
 const DATABASE_AWAY = /^(ECONNREFUSED|ECONNRESET|EPIPE|ETIMEDOUT|57P0[1-3]|08\w{3}|53300)$/;
+const DEADLOCK = '40P01';
 
 /** Postgres stores no U+0000, neither in a text nor in JSON. */
 const UNSTORABLE_TEXT = /^(22021|22P05)$/;
@@ -91,6 +92,8 @@ function ofDatabase(error: unknown): Problem | null {
   if (typeof code !== 'string') return null;
   if (UNSTORABLE_TEXT.test(code))
     return problem(400, 'invalid_text', 'A string in the request contains U+0000, which is not allowed.');
+  // Postgres has rolled the transaction back, so clients may repeat the request as they do one that was shed.
+  if (code === DEADLOCK) return problem(503, 'overloaded', 'Another change got in the way of this one; try again.');
   if (!DATABASE_AWAY.test(code)) return null;
   return problem(503, 'database_unavailable', 'The database is unreachable; try again in a few seconds.');
 }

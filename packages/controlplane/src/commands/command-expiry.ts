@@ -76,7 +76,7 @@ export async function expireSilent(db: Database): Promise<number> {
         ]),
       )
       .limit(BATCH)
-      .forUpdate()
+      .forNoKeyUpdate()
       .skipLocked()
       .execute();
     for (const { id, workflow_id, operation } of due) {

@@ -94,7 +94,7 @@ export async function acknowledgeCommands(db: Db, acknowledgements: readonly Ack
     update agent_commands set status = 'acknowledged', acknowledged_at = clock_timestamp()
      where id = any(array(
        select c.id from unnest(${all('commandId')}::uuid[], ${all('nodeId')}::uuid[]) as a(id, node_id),
-              lateral (select id, node_id, status from agent_commands where id = a.id offset 0 for update skip locked) c
+              lateral (select id, node_id, status from agent_commands where id = a.id offset 0 for no key update skip locked) c
         where c.node_id = a.node_id and c.status in ('pending', 'delivered')))`.execute(db);
 }
 

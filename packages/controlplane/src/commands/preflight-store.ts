@@ -69,7 +69,7 @@ export async function closePreflight(db: Db, preflightId: string): Promise<Map<s
     with asked as (
            delete from preflight_nodes
             where ctid = any(array(select ctid from preflight_nodes where preflight_id = ${preflightId}
-                                      for update skip locked))
+                                      for no key update skip locked))
            returning node_id, command_id, result),
          commands as (delete from preflight_commands where id in (select command_id from asked))
     select node_id, result from asked where result is not null`.execute(db);
@@ -88,7 +88,7 @@ export async function takeDuePreflights(db: Db, nodeIds: readonly string[]): Pro
   const { rows } = await sql<DuePreflight>`
     update preflight_nodes set sent = true
      where ctid = any(array(select ctid from preflight_nodes
-                             where not sent and node_id = any(${nodeIds}::uuid[]) for update skip locked))
+                             where not sent and node_id = any(${nodeIds}::uuid[]) for no key update skip locked))
     returning preflight_id as "preflightId", node_id as "nodeId", command_id as "commandId"`.execute(db);
   return rows;
 }

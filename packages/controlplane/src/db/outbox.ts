@@ -6,7 +6,7 @@ import type { Tables } from './generated/tables.ts';
 
 /** A transactional outbox: rows written in a transaction and delivered afterwards, in ID order. */
 export interface Outbox<Row> {
-  /** Locks up to `limit` due rows with FOR UPDATE SKIP LOCKED, so that any number of relays share the work. */
+  /** Locks up to `limit` due rows with SKIP LOCKED, so that any number of relays share the work. */
   claim(tx: Transaction<Tables>, limit: number): Promise<Row[]>;
   /** Rows of one address are delivered once per batch. */
   addressOf(row: Row): string;

@@ -101,7 +101,7 @@ export async function lockChainHeights(tx: Db, chainIds: readonly string[]): Pro
   const { rows } = await sql<{ id: string; bestHeight: number; grewAt: number; blockIntervalMs: number | null }>`
     select chain_profile_id as id, best_height as "bestHeight", extract(epoch from grew_at)::float8 * 1000 as "grewAt",
            block_interval_ms as "blockIntervalMs"
-      from chain_heights where chain_profile_id = any(${chainIds}) order by 1 for update`.execute(tx);
+      from chain_heights where chain_profile_id = any(${chainIds}) order by 1 for no key update`.execute(tx);
   return new Map(rows.map(({ id, ...row }) => [id, row]));
 }
 

@@ -84,7 +84,7 @@ async function order(
   what: { readonly id: string; readonly reason: string | undefined },
 ): Promise<IncidentView> {
   const tx = reads.db;
-  await tx.selectFrom('incidents').select('id').where('id', '=', what.id).forUpdate().execute();
+  await tx.selectFrom('incidents').select('id').where('id', '=', what.id).forNoKeyUpdate().execute();
   const incident = await incidentById(reads, what.id);
   requireMatch(request, incidentEtag(incident));
   if (kind === 'acknowledge' && incident.status === 'resolved') {

@@ -97,7 +97,7 @@ export class LeaseStore {
   async release(): Promise<void> {
     await this.#query(`
       update leader_leases set expires_at = '-infinity'
-       where name in (select name from leader_leases where holder = ${this.#holder} order by name for update)`);
+       where name in (select name from leader_leases where holder = ${this.#holder} order by name for no key update)`);
   }
 
   close(): void {

@@ -86,7 +86,7 @@ export async function changeStoredProfile(
     .selectFrom('stored_chain_files')
     .select('content')
     .where('path', '=', path)
-    .forUpdate()
+    .forNoKeyUpdate()
     .executeTakeFirst();
   if (row === undefined) return null;
   const content = change(textOf(chainFile(path, 'stored', row.content)));

@@ -22,7 +22,7 @@ export async function lockPolicy(tx: Db, { kind, name }: PolicyRef): Promise<Pol
     .selectAll()
     .where('kind', '=', kind)
     .where('name', '=', name)
-    .forUpdate()
+    .forNoKeyUpdate()
     .executeTakeFirst();
   return row ?? null;
 }

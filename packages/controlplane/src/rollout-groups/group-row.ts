@@ -7,7 +7,12 @@ export type GroupRow = Selectable<RolloutGroupsTable>;
 
 /** Locks a group's row to serialize its evaluations and controls. */
 export async function lockGroup(db: Db, groupId: string): Promise<GroupRow> {
-  return db.selectFrom('rollout_groups').selectAll().where('id', '=', groupId).forUpdate().executeTakeFirstOrThrow();
+  return db
+    .selectFrom('rollout_groups')
+    .selectAll()
+    .where('id', '=', groupId)
+    .forNoKeyUpdate()
+    .executeTakeFirstOrThrow();
 }
 
 /**

@@ -169,7 +169,7 @@ async function stagedNodes(
       ),
     )
     .orderBy('rn.id')
-    .forUpdate('rn')
+    .forNoKeyUpdate('rn')
     .execute();
   return nodes.sort((one, other) => one.batch_index - other.batch_index || (one.node_id < other.node_id ? -1 : 1));
 }

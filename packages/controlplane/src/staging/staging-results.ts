@@ -51,7 +51,7 @@ async function untaken(tx: Db): Promise<StagingResult[]> {
      where c.operation in ('STAGE', 'UNSTAGE') and c.ended_at is not null and c.result_taken_at is null
      order by c.ended_at
      limit ${AT_ONCE}
-       for update of c, n skip locked`.execute(tx);
+       for no key update of c, n skip locked`.execute(tx);
   return rows;
 }
 

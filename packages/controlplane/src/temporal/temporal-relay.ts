@@ -162,7 +162,7 @@ function temporalMessageOutbox(deliver: (message: TemporalMessage) => Promise<vo
         .where('next_attempt_at', '<=', new Date())
         .orderBy('id')
         .limit(limit)
-        .forUpdate()
+        .forNoKeyUpdate()
         .skipLocked()
         .execute(),
     addressOf: ({ workflow_id, signal, activity_id }) => `${workflow_id} ${signal ?? ''} ${activity_id ?? ''}`,

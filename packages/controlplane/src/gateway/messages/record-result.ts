@@ -87,7 +87,7 @@ function lockCommands(tx: Db, ids: readonly string[]) {
     .selectFrom('agent_commands')
     .select(['id', 'node_id', 'status', 'attempt_id', 'operation', 'workflow_id', 'outcome', 'heartbeat_timeout_ms'])
     .where('id', 'in', ids)
-    .forUpdate();
+    .forNoKeyUpdate();
 }
 
 function isOpen({ status }: { readonly status: CommandStatus }): boolean {

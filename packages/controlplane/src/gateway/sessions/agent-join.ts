@@ -41,7 +41,7 @@ export async function joinAgent(db: Database, request: JoinRequest): Promise<Joi
       .selectFrom('nodes')
       .select(['id', 'name', 'state', 'quarantined_at'])
       .where('id', '=', token.node_id)
-      .forUpdate()
+      .forNoKeyUpdate()
       .executeTakeFirstOrThrow();
     if (node.state === 'terminated' || node.state === 'terminating' || node.state === 'failed') {
       throw new JoinRefusedError(

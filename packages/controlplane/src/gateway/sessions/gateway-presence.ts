@@ -43,7 +43,7 @@ export async function renewPresence(
         from gateways
     ), removed as (
       delete from gateways where gateway_id in (
-        select gateway_id from gateways where gateway_id <> ${gatewayId} and ${expired} for update skip locked)
+        select gateway_id from gateways where gateway_id <> ${gatewayId} and ${expired} for no key update skip locked)
     )
     insert into gateways (gateway_id, seen_at, agents_back_by)
     select ${gatewayId}, clock_timestamp(),

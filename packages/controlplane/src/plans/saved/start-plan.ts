@@ -111,7 +111,7 @@ async function lockPlan(tx: Db, id: string): Promise<SavedPlanRow> {
     .select(['id', 'request', 'facts', 'rollout_id as rolloutId'])
     .select(['saved_by as savedBy', 'expires_at as expiresAt', 'started_at as startedAt'])
     .where('id', '=', id)
-    .forUpdate()
+    .forNoKeyUpdate()
     .executeTakeFirst();
   if (!row) throw notFound('rollout_plan', id);
   return { ...row, request: createRolloutSchema.parse(row.request), facts: row.facts as PlanFacts };

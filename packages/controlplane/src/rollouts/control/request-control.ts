@@ -45,6 +45,7 @@ export async function requestForGroup(
   sources: Pick<TargetSources, 'chains'>,
   order: ControlFromGroup,
 ): Promise<void> {
+  await lockRollout(tx, order.rolloutId);
   const snapshot = await loadRolloutSnapshot(tx, order.rolloutId, sources.chains, new Date(), DECISION);
   if (!snapshot) throw new Error(`rollout ${order.rolloutId} vanished from its group`);
   await storeControl(tx, order, snapshot);

@@ -50,7 +50,7 @@ async function idleRollouts(db: Db): Promise<IdleRollout[]> {
        and not exists (select 1 from rollout_nodes n where n.rollout_id = r.id and n.attempt_count > 0)
        and not exists (select 1 from incidents i where i.dedupe_key = 'height_passed:' || r.id)
      order by r.id
-       for update of r skip locked`.execute(db);
+       for no key update of r skip locked`.execute(db);
   return rows;
 }
 

@@ -57,7 +57,7 @@ export async function releaseChain(db: Db, ownerId: string): Promise<void> {
     .where('yielded', '=', true)
     .orderBy('created_at', 'desc')
     .limit(1)
-    .forUpdate()
+    .forNoKeyUpdate()
     .executeTakeFirst();
   if (next === undefined) return;
   await db.updateTable('rollouts').set({ yielded: false }).where('id', '=', next.id).execute();

@@ -19,7 +19,7 @@ export async function lockPhases(tx: Db, commands: readonly OpenCommand[]): Prom
       commands.map(({ rolloutNodeId }) => rolloutNodeId),
     )
     .orderBy('id')
-    .forUpdate()
+    .forNoKeyUpdate()
     .execute();
   // Filtered here because, with stale statistics, Postgres would scan the index of all nodes in flight.
   const inFlight = rows.filter(({ status }) => isInFlight(status));

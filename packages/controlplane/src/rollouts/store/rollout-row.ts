@@ -8,7 +8,7 @@ export type RolloutNodeRow = Selectable<RolloutNodesTable>;
 
 /** Locks a rollout's row to serialize its evaluations and controls. */
 export async function lockRollout(db: Db, rolloutId: string): Promise<RolloutRow> {
-  return db.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).forUpdate().executeTakeFirstOrThrow();
+  return db.selectFrom('rollouts').selectAll().where('id', '=', rolloutId).forNoKeyUpdate().executeTakeFirstOrThrow();
 }
 
 /**
@@ -38,7 +38,7 @@ export function lockRolloutNodes(db: Db, rolloutId: string, nodeIds: readonly st
     .where('rollout_id', '=', rolloutId)
     .where('node_id', '=', sql<string>`any(${nodeIds}::uuid[])`)
     .orderBy('id')
-    .forUpdate()
+    .forNoKeyUpdate()
     .execute();
 }
 
