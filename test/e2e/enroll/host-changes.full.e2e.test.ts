@@ -126,7 +126,12 @@ echo rpcport=19555 >>${dataDir}/litecoin.conf`);
     const { id } = await lab.plane.hoodctl.asks<NodeView>('node', 'rename', 'host1', 'ltc-1');
     await lab.plane.hoodctl.does('node', 'label', 'ltc-1', 'zone=b');
     expect(await hoodctl('node', 'move', 'ltc-1')).toContain('hoodcloud-agent move-out');
+    await host.sh(`cp ${UNITS}/${unit} ${UNITS}/old.service; systemctl daemon-reload`);
+    expect(await agent('move-out')).toMatch(/Delete or mask old.service.*exit 3$/s);
+    expect(await hoodctl('node', 'move', 'ltc-1')).toContain('hoodcloud-agent move-out');
+    await host.sh(`rm ${UNITS}/old.service; systemctl daemon-reload`);
     expect(await agent('move-out')).toMatch(/hoodctl node move ltc-1.*exit 0$/s);
+    await host.sh('rm -r /var/lib/hoodcloud'); // as a purge of the agent does
     const state = await host.exec(
       'sh',
       '-c',

@@ -13,6 +13,7 @@ import { backupRoot } from '../runtime/backup/backup-manifest.ts';
 import { abandonOwnAttempts } from '../self-upgrade/handover.ts';
 import { agentComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import { type AgentCredential, forgetCredential, loadCredential, storeCredential } from '../state/agent-credential.ts';
+import { NodeMove } from '../state/node-move.ts';
 import { AttemptStore, attemptInProgress } from '../upgrade/record/attempt-store.ts';
 import { mayPrepare } from './observe-mode.ts';
 
@@ -68,6 +69,7 @@ export async function becomeMember(
   const left = await (await AttemptStore.open(state_dir, () => undefined)).setOpenAside();
   for (const id of left)
     say(`attempt ${id} was open when this host left and will not be resumed: check what it left behind`);
+  await new NodeMove(state_dir).callOff();
   await storeCredential(state_dir, { nodeId, nodeName, credential });
 }
 

@@ -5,12 +5,19 @@ import { AgentError } from '../errors/agent-error.ts';
 import { needsDrain, whileDrained } from '../readiness/drain-from-command.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
+import { loadCredential } from '../state/agent-credential.ts';
+import { NodeMove } from '../state/node-move.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import { DEFAULT_BUDGETS } from '../upgrade/record/upgrade-request.ts';
 
-/** Starts a component at an operator's request. */
+/** Starts a component at an operator's request, which calls off a move that has not finished. */
 export async function nodeStart(config: AgentConfig, binaryName: string): Promise<void> {
   const adapter = await idleComponent(config, binaryName);
+  const move = new NodeMove(config.state_dir);
+  if (move.hasBegun && (await loadCredential(config.state_dir)) === null) {
+    throw new AgentError('node_moving', `${binaryName} has moved out, and may run on another host by now`);
+  }
+  await move.callOff();
   await adapter.prepare();
   await adapter.start({ signal: AbortSignal.timeout(DEFAULT_BUDGETS.startMs), stableMs: 1_000 });
 }
@@ -22,7 +29,17 @@ export async function nodeStop(
   supervisorToo: boolean,
   say: (line: string) => void = () => undefined,
 ): Promise<void> {
-  const adapter = await idleComponent(config, binaryName);
+  await stopComponent(config, binaryName, await idleComponent(config, binaryName), supervisorToo, say);
+}
+
+/** Drains the node if it needs that, and stops the component. */
+export async function stopComponent(
+  config: AgentConfig,
+  binaryName: string,
+  adapter: RuntimeAdapter,
+  supervisorToo: boolean,
+  say: (line: string) => void,
+): Promise<void> {
   const stop = async (): Promise<void> => {
     const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);
     await adapter.stop(signal);

@@ -36,12 +36,16 @@ export function addHostCommands(withConfig: NewCommand, withNode: NewCommand): v
     const parts = await liveParts(flags);
     if (!(await refreshHost({ ...flags, answers: answersOf(flags) }, parts))) parts.say(UNCHANGED);
   });
-  withNode('move-out', 'stop a node for good on this host, so that `hoodctl node move` can move it to another').action(
-    async ({ config, node }: NodeFlags) => {
+  withNode('move-out', 'stop a node for good on this host, so that `hoodctl node move` can move it to another')
+    .option('--definition-deleted', "confirm that nothing is left that creates the node's containers", false)
+    .addHelpText(
+      'after',
+      '\nExit codes: 0 moved out; 1 refused or failed; 3 stopped, but it can still be started here.\n',
+    )
+    .action(async ({ config, node, definitionDeleted }: NodeFlags & { definitionDeleted: boolean }) => {
       const { moveOut } = await import('../app/enroll/move-out.ts');
-      await moveOut(config, node, await liveParts({}));
-    },
-  );
+      await moveOut(config, node, await liveParts({}), definitionDeleted);
+    });
 }
 
 /** This host, its agent and its terminal. */

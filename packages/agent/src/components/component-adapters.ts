@@ -13,6 +13,7 @@ import { Systemctl } from '../runtime/systemd/systemctl.ts';
 import { type ReleaseUnit, SystemdAdapter } from '../runtime/systemd/systemd-adapter.ts';
 import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
+import { NodeMove } from '../state/node-move.ts';
 import type { Component } from '../upgrade/executor/action.ts';
 
 /** Shared by all adapters of one agent, so that a file is hashed once and daemon-reloads run one at a time. */
@@ -88,7 +89,8 @@ function runsInContainer(component: ComponentConfig): component is ContainerComp
 /** What an upgrade or a rollback needs of a component. */
 export function componentFor(config: AgentConfig, component: ComponentConfig, shared: SharedByAdapters): Component {
   const { binary_name: binaryName, data_dir: dataDir, backup_dir: backupHome } = component;
-  return { binaryName, dataDir, backupHome, runtime: adapterFor(config, component, shared) };
+  const move = isOwnComponent(component) ? undefined : new NodeMove(config.state_dir);
+  return { binaryName, dataDir, backupHome, move, runtime: adapterFor(config, component, shared) };
 }
 
 /**

@@ -309,10 +309,14 @@ export class UpgradeHandler {
     return component;
   }
 
-  /** Runs `work` after everything that is queued for the component. */
+  /**
+   * Runs `work` after everything that is queued for the component.
+   * @throws AgentError `node_moving`
+   */
   async inTurn<T>(component: Component, work: () => Promise<T>): Promise<T> {
     const before = this.#queues.get(component.binaryName) ?? Promise.resolve();
-    const turn = before.catch(() => undefined).then(work); // an earlier failure went to its own caller
+    const guarded = (): Promise<T> => component.move?.unlessBegun(component.binaryName, work) ?? work();
+    const turn = before.catch(() => undefined).then(guarded); // an earlier failure went to its own caller
     this.#queues.set(component.binaryName, turn);
     return turn;
   }

@@ -22,6 +22,7 @@ const SETUP_ERRORS = {
   plans_pending: 'node',
   probe_unmatched: 'node',
   host_changed: 'node',
+  node_moving: 'node',
   client_mismatch: 'node',
   release_exists: 'node',
   release_has_more: 'node',

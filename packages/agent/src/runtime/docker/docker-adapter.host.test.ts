@@ -23,6 +23,7 @@ const SAMPLES: Readonly<Record<string, RegExp>> = {
   steps: /runs hooks in the old image/,
   compose: /has one container after an upgrade/,
   status: /has crashed when it exited|names its copy|a busy Docker|is named only if/,
+  moving: /Compose service/,
   preflight: /refuses one that cannot run|the uid changes/,
 };
 
@@ -63,6 +64,7 @@ describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
       '../../testing/docker/docker-status.inside.ts',
     ],
     ['keeps the files outside the mounts', 'layer', '../../testing/docker/container-layer.inside.ts'],
+    ['lets a node move out only once nothing can start it', 'moving', '../../testing/docker/move-out.inside.ts'],
     ['refuses an unfit image before the stop', 'preflight', '../../testing/docker/preflight.inside.ts'],
   ] as const)('%s', { timeout: 600_000 }, async (_, host, file) => {
     const only = byRun({ sample: SAMPLES[host], full: undefined });

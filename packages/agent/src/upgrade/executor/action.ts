@@ -4,6 +4,7 @@ import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter, RuntimeStatus, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import type { NodeMove } from '../../state/node-move.ts';
 
 /** A config that was edited on the host since the agent last wrote it, or that the agent never wrote. */
 export interface ConfigDrift {
@@ -165,6 +166,8 @@ export function configPathsOf({ configFiles }: Pick<ActionParams, 'configFiles'>
 
 /** One component of the node as the agent's own configuration has it, with the adapter for its runtime. */
 export interface Component {
+  /** Absent for the agent itself, which stays when its node moves. */
+  readonly move?: NodeMove | undefined;
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
   /** Its backups are kept in `{dataDir}/.upgrade-backup`. */

@@ -57,8 +57,8 @@ export class Instances {
    * container that can write to the node's data.
    * @param node null when no container has the node's name
    */
-  async duplicates(node: ContainerView | null): Promise<string[]> {
-    const running = await this.#others(node?.Id ?? null, false);
+  async duplicates(node: ContainerView | null, extent: 'running' | 'also_stopped' = 'running'): Promise<string[]> {
+    const running = await this.#others(node?.Id ?? null, extent === 'also_stopped');
     const found = await Promise.all(running.map((other) => this.#isDuplicate(node, other)));
     return running
       .filter((_, index) => found[index])

@@ -198,6 +198,26 @@ export class ComposeProject {
   }
 }
 
+/** Empty if Compose did not create the container. */
+export function composeServiceOf({ Config }: ContainerInspect): string {
+  return Config.Labels?.['com.docker.compose.service'] ?? '';
+}
+
+/**
+ * The files that define the container's Compose service now.
+ * @param others files to read besides those that its labels name
+ */
+export async function filesDefining(container: ContainerInspect, others: readonly string[] = []): Promise<string[]> {
+  const label = (name: string) => container.Config.Labels?.[`com.docker.compose.project.${name}`] ?? '';
+  const named = label('config_files')
+    .split(',')
+    .flatMap((path) => (path === '' ? [] : [resolve(label('working_dir'), path)]));
+  const files = await Promise.all([...new Set([...named, ...others])].map((path) => draftOf(path, 'yaml')));
+  return [...files, ...(await unlistedOverrides(files))]
+    .filter(({ document }) => document.get(['services', composeServiceOf(container)]) !== undefined)
+    .map(({ path }) => path);
+}
+
 /** A scalar of a Compose file as the text that Compose sees; null for anything else. */
 export function scalarOf(value: ConfigValue | undefined): string | null {
   if (value instanceof Verbatim) return value.source;
