@@ -7,6 +7,7 @@ import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
 import { loadCredential } from '../state/agent-credential.ts';
 import { NodeMove } from '../state/node-move.ts';
+import { noteStoppedByHand } from '../upgrade/attempt/kept-down.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import { DEFAULT_BUDGETS } from '../upgrade/record/upgrade-request.ts';
 
@@ -30,6 +31,7 @@ export async function nodeStop(
   say: (line: string) => void = () => undefined,
 ): Promise<void> {
   await stopComponent(config, binaryName, await idleComponent(config, binaryName), supervisorToo, say);
+  await noteStoppedByHand(config.state_dir, binaryName);
 }
 
 /** Drains the node if it needs that, and stops the component. */

@@ -120,7 +120,7 @@ export class AttemptOperations {
     const { store, now } = this.#environment;
     const record = await beginAttempt(order, now());
     if (record.before.wantedRunning) return record;
-    return (await keptDownBy(store, record.binaryName))
+    return (await keptDownBy(store, record.binaryName))?.progress.staysDown
       ? { ...record, before: { ...record.before, wantedRunning: true, crashed: true } }
       : record;
   }

@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+import { readJsonIfIntact, writeStateJson } from '../../host/record-file.ts';
 import { pause } from '../../host/timers.ts';
 import type { Component } from '../executor/action.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
@@ -6,10 +8,22 @@ import type { RunEnvironment } from './attempt-run.ts';
 
 const POLL_MS = 1_000;
 
-/** The attempt whose undo keeps down a node that was meant to run. */
+/** The attempt whose undo has left a node down that was meant to run, unless an operator has taken over since. */
 export async function keptDownBy(store: AttemptStore, binaryName: string): Promise<AttemptRecord | null> {
   const latest = (await store.list()).find((one) => one.binaryName === binaryName && one.outcome !== 'rolled_back');
-  return latest?.progress.staysDown && latest.before.wantedRunning ? latest : null;
+  if (!latest?.before.wantedRunning || latest.progress.hasRunSince) return null;
+  if (!latest.progress.staysDown && latest.outcome !== 'failed_rollback') return null;
+  const stop = await readJsonIfIntact<{ atMs: number }>(stopFile(store.stateDir, binaryName));
+  return stop !== null && stop.atMs >= latest.createdAtMs ? null : latest;
+}
+
+/** No runtime shows that an operator has stopped a node that was down already. */
+export function noteStoppedByHand(stateDir: string, binaryName: string): Promise<void> {
+  return writeStateJson(stopFile(stateDir, binaryName), { atMs: Date.now() });
+}
+
+function stopFile(stateDir: string, binaryName: string): string {
+  return join(stateDir, 'stopped', `${binaryName}.json`);
 }
 
 /**
@@ -51,7 +65,7 @@ export class KeptDownWatch {
       await this.#inTurn(async () => {
         const record = await keptDownBy(store, binaryName);
         if (record?.attemptId !== seen.attemptId) return;
-        delete record.progress.staysDown;
+        record.progress.hasRunSince = true;
         await store.save(record);
       });
     } catch (error) {

@@ -135,6 +135,7 @@ async function run(execution: Execution, action: UpgradeAction, inDoubt: boolean
 async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   const { progress, reserve } = execution;
   delete progress.waitsForDisk;
+  delete progress.hasRunSince;
   let isFirst = true;
   for (const action of inUndoOrder(execution.undo ?? execution.actions)) {
     const found = entryOf(execution, action)?.state;

@@ -16,6 +16,7 @@ import { givingWay, PREFETCH_ACTIONS, STAGE_ACTIONS } from '../actions/action-li
 import { removePrepared } from '../attempt/attempt-backups.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
+import { keptDownBy } from '../attempt/kept-down.ts';
 import { artifactFor, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { Component, UpgradeAction } from '../executor/action.ts';
 import { type ExecutionProgress, execute, UNRECORDED } from '../executor/executor.ts';
@@ -270,7 +271,7 @@ export class Staging {
     const records = activation ? await this.#environment.store.list() : [];
     const earlier = earlierSwap(records, binaryName, Number(activation?.height));
     // A failed rollback leaves the service stopped, although nobody wanted that.
-    const leftDown = earlier?.outcome === 'failed_rollback' && earlier.before.wantedRunning;
+    const leftDown = earlier !== undefined && (await keptDownBy(this.#environment.store, binaryName)) !== null;
     return {
       // A renewal may find a node that has exited at the height a moment ago.
       wantedRunning: before.wantedRunning || leftDown || (renewed?.wantedRunning ?? false),
