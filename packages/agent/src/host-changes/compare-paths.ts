@@ -22,12 +22,16 @@ export async function comparePaths(host: HostFacts, compared: Compared): Promise
   const { component, service, part } = compared;
   const differences: Difference[] = [];
   const program = await otherProgram(host, compared);
+  const { runtime, install_path, data_dir } = component;
+  const inUnit = (path: string | null) =>
+    runtime.type === 'systemd' && path !== null && { inUnit: { unit: runtime.unit, path } };
   if (program !== null) {
     const releasesDir = part?.installation?.installPath === program ? part.installation.releasesDir : null;
     differences.push({
       found: `${service.name} starts ${program}, but an upgrade would replace ${component.install_path}`,
       advice: APPLY_IT,
       breaks: 'install',
+      ...inUnit(install_path),
       fix: [[['install_path'], program], ...(releasesDir ? [[['releases_dir'], releasesDir] as const] : [])],
     });
   }
@@ -36,7 +40,13 @@ export async function comparePaths(host: HostFacts, compared: Compared): Promise
   const runsOther = part?.isRunning && part.preset !== null && !part.name.includes(name) && !name.includes(part.name);
   if (runsOther && isClient(name) && (program !== null || service.container !== null)) {
     const found = `${service.name} runs ${part.name}, not ${name}`;
-    differences.push({ found, advice: APPLY_IT, breaks: 'install', fix: [[['binary_name'], part.name]] });
+    differences.push({
+      found,
+      advice: APPLY_IT,
+      breaks: 'install',
+      ...inUnit(install_path),
+      fix: [[['binary_name'], part.name]],
+    });
   }
   const dataDir = await otherDataDir(host, compared);
   if (dataDir !== null) {
@@ -44,6 +54,7 @@ export async function comparePaths(host: HostFacts, compared: Compared): Promise
       found: `${service.name} keeps its data in ${dataDir}, not in ${component.data_dir}`,
       advice: APPLY_IT,
       breaks: 'checkpoint',
+      ...inUnit(data_dir),
       fix: [[['data_dir'], dataDir], ...(await movedWithData(host, component, dataDir))],
     });
   }

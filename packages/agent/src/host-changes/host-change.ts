@@ -19,7 +19,7 @@ export interface HostReading {
 export type FieldEdit = readonly [path: readonly (string | number)[], value: unknown];
 
 /** One way in which the host contradicts agent.yaml. */
-export interface Difference extends Pick<HostDifference, 'breaks' | 'port'> {
+export interface Difference extends Pick<HostDifference, 'breaks' | 'port' | 'inUnit'> {
   readonly found: string;
   readonly advice: string;
   /** Absent if only the operator can resolve it. */

@@ -30,7 +30,8 @@ export async function differencesNow(node: AgentConfig, component: ComponentConf
   const { changesOfComponent } = await import('./current-changes.ts');
   const unchecked = (why: string): HostDifference[] => [{ text: `agent.yaml was not compared with the host: ${why}` }];
   const compared = changesOfComponent(node, component).then(
-    (changes) => changes.map((one) => ({ text: differenceText(one), breaks: one.breaks, port: one.port })),
+    (changes) =>
+      changes.map((one) => ({ text: differenceText(one), breaks: one.breaks, port: one.port, inUnit: one.inUnit })),
     (error: unknown) => unchecked(describeError(error).message),
   );
   return Promise.race([compared, sleep(CHECK_MS, unchecked('it took too long'), { ref: false })]);

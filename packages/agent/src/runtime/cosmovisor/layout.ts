@@ -6,6 +6,7 @@ import { parseJson } from '../../host/record-file.ts';
 import { isSamePlanName, PLAN_FILE, parsePlan } from '../service/plan-file.ts';
 
 const BEHIND_CURRENT = /^(.*)\/cosmovisor\/current\/(bin\/[^/]+)$/;
+const BATCH_FILE = `${PLAN_FILE}.batch`;
 const MAX_LINKS = 8;
 /** The bytes that Go's `url.PathEscape` leaves as they are. */
 const UNESCAPED = /[A-Za-z0-9\-_.~$&+=:@]/;
@@ -76,10 +77,29 @@ export function readNodePlan({ home }: CosmovisorLayout): Promise<PlanRecord | n
 
 /** The names of the plans that `cosmovisor add-batch-upgrade` has queued, after the pending one. Empty without a batch. */
 export async function queuedPlans(layout: CosmovisorLayout): Promise<string[]> {
-  const batch = parseBatch((await readTextIfThere(join(layout.home, 'data', `${PLAN_FILE}.batch`))) ?? '[]');
+  const batch = parseBatch((await readTextIfThere(join(layout.home, 'data', BATCH_FILE))) ?? '[]');
   if (batch.length === 0) return [];
   const [plan, applied] = await Promise.all([readNodePlan(layout), readPlanRecord(layout.current)]);
   return plan === null || isSamePlanName(plan.name, applied?.name ?? '') ? batch : [...new Set([plan.name, ...batch])];
+}
+
+/**
+ * Puts the pending plan back at the head of the batch, from which Cosmovisor takes one plan after each start. Call it
+ * while Cosmovisor is stopped. Idempotent.
+ */
+export async function requeuePendingPlan(layout: CosmovisorLayout): Promise<void> {
+  const data = join(layout.home, 'data');
+  const [[first], plan, text] = await Promise.all([
+    queuedPlans(layout),
+    readNodePlan(layout),
+    readTextIfThere(join(data, BATCH_FILE)),
+  ]);
+  if (plan === null || text === null || first !== plan.name || parseBatch(text).includes(plan.name)) return;
+  await writeForNode(
+    data,
+    BATCH_FILE,
+    text.replace('[', () => `[${plan.text},`),
+  );
 }
 
 function parseBatch(text: string): string[] {
@@ -88,10 +108,14 @@ function parseBatch(text: string): string[] {
 }
 
 /** Writes the record with the directory's owner, so that Cosmovisor can replace it; null removes it. */
-export async function writePlanRecord(directory: string, text: string | null): Promise<void> {
+export function writePlanRecord(directory: string, text: string | null): Promise<void> {
+  return writeForNode(directory, PLAN_FILE, text);
+}
+
+async function writeForNode(directory: string, name: string, text: string | null): Promise<void> {
   const owner = await attributesOf(directory);
   if (owner === null) return;
-  const path = join(directory, PLAN_FILE);
+  const path = join(directory, name);
   if (text === null) return removeDurably(path);
   // The node's user owns the directory: a link there must not lead the agent to another file.
   if ((await lstat(path).catch(() => null))?.isSymbolicLink()) await rm(path);

@@ -15,6 +15,7 @@ import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { KeptDownWatch } from '../../upgrade/attempt/kept-down.ts';
+import type { HostDifference } from '../../upgrade/executor/action.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
 import { Staging } from '../../upgrade/staging/staging.ts';
@@ -30,6 +31,7 @@ const URL = 'https://releases/new';
 export class ConfigAgent {
   readonly host = new FakeHost(checksumOf('old binary'));
   readonly target = this.host.publish(URL, 'new binary');
+  readonly differences: HostDifference[] = [];
   readonly #folder: string;
   #commands = 0;
 
@@ -79,6 +81,10 @@ export class ConfigAgent {
     await new KeptDownWatch(environment, component, (work) => handler.inTurn(component, work)).watch(signal);
   }
 
+  get stateDir(): string {
+    return this.#folder;
+  }
+
   get dataDir(): string {
     return join(this.#folder, 'data');
   }
@@ -104,6 +110,7 @@ export class ConfigAgent {
       binaryName: 'node',
       dataDir: this.dataDir,
       checkpoints: this.checkpoints(),
+      hostDifferences: async () => this.differences,
       runtime: new FakeRuntime(this.host),
     };
     const results: CommandResult[] = [];

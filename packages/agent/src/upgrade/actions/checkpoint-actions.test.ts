@@ -88,6 +88,16 @@ it.for([true, false])(
   },
 );
 
+it.each([
+  ['that needs no data restored', AUTO, Outcome.COMPLETED],
+  ['whose old release would damage the data', DAMAGES, Outcome.ROLLED_BACK],
+])('meets a moved data directory with a rollback %s', async (_, policy, outcome) => {
+  const { agent, back } = await migratingNode();
+  await agent.send(UPGRADE, policy);
+  agent.differences.push({ text: 'the data has moved', breaks: 'checkpoint' });
+  expect(await agent.send(UPGRADE, { ...back, ...policy })).toMatchObject({ outcome });
+});
+
 it('goes on without a checkpoint and says so, unless one is required', async () => {
   const { agent, host, old } = await migratingNode();
   const required = await agent.send(UPGRADE, { attemptId: 'strict', checkpoint: { mode: 'required', paths: ['db'] } });

@@ -42,6 +42,15 @@ export function withCheckpoint(
   });
 }
 
+/** Whether a wrong `data_dir` would defeat the checkpoint. Most rollbacks can do without theirs. */
+export function dependsOnDataDir(policy: RequestedCheckpoint | null): boolean {
+  return policy !== null && (policy.restores === null ? policy.mode !== 'off' : needsRestore(policy));
+}
+
+function needsRestore({ restoreData, downgradeDamages }: RequestedCheckpoint): boolean {
+  return restoreData === DataRestore.REQUIRED || (restoreData === DataRestore.UNSPECIFIED && downgradeDamages);
+}
+
 function runsNewRelease({ name }: Pick<UpgradeAction, 'name'>): boolean {
   return name === 'start_node' || hookPointOf(name) === 'after_install';
 }
@@ -212,9 +221,8 @@ async function restoreOwn(attempt: Attempt, params: ActionParams): Promise<void>
 }
 
 function restoringSteps({ checkpoints, record, policy }: Attempt, undoneId: string): [UpgradeAction, UpgradeAction] {
-  const { restoreData, downgradeDamages } = policy;
-  const isNeeded =
-    restoreData === DataRestore.REQUIRED || (restoreData === DataRestore.UNSPECIFIED && downgradeDamages);
+  const { restoreData } = policy;
+  const isNeeded = needsRestore(policy);
   const willRestore = async (params: ActionParams): Promise<boolean> => {
     if (restoreData === DataRestore.NEVER) return false;
     const release = (await checkpoints.find(undoneId))?.release ?? wantedChecksum(params);

@@ -1,8 +1,9 @@
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { AgentError } from '../../errors/agent-error.ts';
 import { metricNameOf, probeOf, selectSamples } from '../../probes/component-probes.ts';
-import type { ActionParams, HostDifference, UpgradeAction } from '../executor/action.ts';
+import type { ActionParams, ConfigFileToWrite, HostDifference, UpgradeAction } from '../executor/action.ts';
 import { checkClient } from './client-check.ts';
 
 /** After a reboot the command may arrive a moment before the node answers. */
@@ -89,7 +90,7 @@ async function neverReported(
 
 type HostCheck = Pick<
   ActionParams,
-  'hostDifferences' | 'healthProbes' | 'probes' | 'atFork' | 'configFiles' | 'takesCheckpoint'
+  'hostDifferences' | 'healthProbes' | 'probes' | 'atFork' | 'forFork' | 'configFiles' | 'takesCheckpoint'
 >;
 
 /** Makes the comparison with agent.yaml part of the first action, so that no node is restarted for nothing. */
@@ -120,17 +121,27 @@ export async function checkHost(check: HostCheck): Promise<string[]> {
   return differences.map(({ text }) => text);
 }
 
-function dooms(
-  { breaks, port }: HostDifference,
-  { healthProbes, configFiles, probes, takesCheckpoint }: HostCheck,
-): boolean {
-  // An upgrade that rewrites the unit, or sets the port, decides by itself what the next start does.
-  if (configFiles.some(({ path }) => /\.service(\.d\/|$)/.test(path))) return false;
-  const texts = configFiles.map(({ content, edit }) => `${Buffer.from(content)} ${inspect(edit, { depth: null })}`);
-  if (texts.some((text) => text.split(/\D+/).includes(String(port)))) return false;
-  if (breaks === 'health') return healthProbes !== undefined;
+function dooms(difference: HostDifference, check: HostCheck): boolean {
+  const { breaks } = difference;
+  const { healthProbes, configFiles, probes, takesCheckpoint, forFork } = check;
+  if (configFiles.some((file) => resolves(file, difference))) return false;
+  if (breaks === 'install' || breaks === 'checkpoint') return breaks === 'install' || takesCheckpoint === true;
+  // A node that is not armed is certain to miss its fork, whereas a port can still be corrected while it is armed.
+  if (forFork || healthProbes === undefined) return false;
   // An endpoint that has never answered may be one that only the new version opens.
   if (breaks === 'probe')
-    return healthProbes?.requiredSeries.some((one) => probes?.hasMatched(one, healthProbes.probes)) ?? false;
-  return breaks === 'install' || (breaks === 'checkpoint' && takesCheckpoint === true);
+    return healthProbes.requiredSeries.some((one) => probes?.hasMatched(one, healthProbes.probes));
+  return breaks === 'health';
+}
+
+/** Whether the upgrade writes the very port or path that agent.yaml expects, or restores the unit that had the path. */
+function resolves({ path, content, edit, restoreFrom }: ConfigFileToWrite, { port, inUnit }: HostDifference): boolean {
+  const text = `${Buffer.from(content)} ${inspect(edit, { depth: null })}`;
+  if (port !== undefined) return text.split(/\D+/).includes(String(port));
+  if (inUnit === undefined) return false;
+  const units = [inUnit.unit, inUnit.unit.replace(/@.*\./, '@.')];
+  if (!units.some((unit) => path.endsWith(`/${unit}`) || dirname(path).endsWith(`/${unit}.d`))) return false;
+  return (
+    restoreFrom !== undefined || (/ExecStart|Environment/.test(text) && text.split(/[\s='"]+/).includes(inUnit.path))
+  );
 }

@@ -5,6 +5,9 @@ import type { HostDifference } from '../executor/action.ts';
 import { checkHost } from './early-checks.ts';
 
 const healthProbes = create(HealthProbesSchema, { requiredSeries: ['height'] });
+const unit = (name: string, content: string, restoreFrom?: string) => ({
+  configFiles: [{ path: `/etc/systemd/system/${name}`, content, restoreFrom }],
+});
 
 it.each<[HostDifference['breaks'], string, object, unknown]>([
   ['install', 'an upgrade', {}, 'host_changed'],
@@ -28,8 +31,19 @@ it.each<[HostDifference['breaks'], string, object, unknown]>([
   ['probe', 'an upgrade that needs no value first', { healthProbes: create(HealthProbesSchema) }, ['it differs']],
   ['checkpoint', 'an upgrade with one', { takesCheckpoint: true }, 'host_changed'],
   ['checkpoint', 'an upgrade without one', {}, ['it differs']],
+  ['health', 'the arming for a fork', { forFork: true }, ['it differs']],
+  ['probe', 'the arming for a fork', { forFork: true, probes: { hasMatched: () => true } }, ['it differs']],
+  ['install', 'the arming for a fork', { forFork: true }, 'host_changed'],
+  ['install', 'a unit that starts the binary', unit('geth.service', 'ExecStart=/bin/geth --http'), ['it differs']],
+  ['install', 'a drop-in that starts it', unit('geth.service.d/a.conf', 'ExecStart=/bin/geth'), ['it differs']],
+  ['install', 'a unit that starts another', unit('geth.service', 'ExecStart=/bin/geth2'), 'host_changed'],
+  ['install', 'a drop-in with a limit', unit('geth.service.d/a.conf', 'LimitNOFILE=9'), 'host_changed'],
+  ['install', 'another unit', unit('other.service', 'ExecStart=/bin/geth'), 'host_changed'],
+  ['install', 'a rollback that restores the unit', unit('geth.service', '', '/backup'), ['it differs']],
+  ['health', 'a unit without the port', unit('geth.service', 'ExecStart=/bin/geth'), 'host_changed'],
 ])('a difference that breaks the %s meets %s', async (breaks, _, fields, outcome) => {
-  const hostDifferences = async () => [{ text: 'it differs', breaks, port: 8545 }];
+  const about = breaks === 'install' ? { inUnit: { unit: 'geth.service', path: '/bin/geth' } } : { port: 8545 };
+  const hostDifferences = async () => [{ text: 'it differs', breaks, ...about }];
   const checked = checkHost({ hostDifferences, healthProbes, configFiles: [], ...fields });
   expect(await checked.catch(({ code }) => code)).toEqual(outcome);
 });

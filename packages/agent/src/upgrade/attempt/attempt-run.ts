@@ -11,7 +11,7 @@ import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.t
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
 import { actionsOfConfirmation, actionsWith, givingWay, undoableActions } from '../actions/action-list.ts';
-import { withCheckpoint } from '../actions/checkpoint-actions.ts';
+import { dependsOnDataDir, withCheckpoint } from '../actions/checkpoint-actions.ts';
 import { withInstallReady } from '../actions/stop-conditions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
@@ -110,7 +110,8 @@ export async function adapterOfActions(
   }
   // A node that has halted for a fork needs its restart whatever becomes of later plans.
   const layout = request.isFork ? undefined : cosmovisor?.layout;
-  return (actions) => withCheckpoint(layout ? keepingPlans(actions, layout) : actions, component, record, request);
+  return (actions) =>
+    withCheckpoint(layout ? keepingPlans(actions, layout, request) : actions, component, record, request);
 }
 
 /** Builds the actions' input from the command, the host's records and the service's earlier state. */
@@ -127,7 +128,8 @@ export async function paramsOfAttempt(
     runtime: component.runtime,
     probes: component.probes,
     hostDifferences: component.hostDifferences,
-    takesCheckpoint: request.checkpoint !== null && request.checkpoint.mode !== 'off',
+    takesCheckpoint: dependsOnDataDir(request.checkpoint),
+    forFork: request.isFork,
     preset: request.preset,
     healthProbes: request.healthProbes ?? undefined,
     artifact: artifactFor(request.artifact, record.cosmovisor),

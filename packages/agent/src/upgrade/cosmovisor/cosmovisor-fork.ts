@@ -5,7 +5,7 @@ import { storeOf } from '../../checkpoint/saved-tree.ts';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import { isWithin } from '../../host/resolve-links.ts';
 import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import { type CosmovisorLayout, queuedPlans } from '../../runtime/cosmovisor/layout.ts';
+import { type CosmovisorLayout, queuedPlans, requeuePendingPlan } from '../../runtime/cosmovisor/layout.ts';
 import { readSettings } from '../../runtime/cosmovisor/settings.ts';
 import { type CosmovisorFork, cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { isConfigInPlace } from '../actions/edited-configs.ts';
@@ -115,8 +115,16 @@ async function batchProblem(layout: CosmovisorLayout): Promise<string | null> {
   return `Cosmovisor has the plans ${plans.slice(0, 10).join(', ')} pending, and at every start the next one overwrites the one before. Move ${layout.home}/data/upgrade-info.json.batch away, and add its plans again once ${plans[0]} is applied`;
 }
 
-/** Refuses a stop after which Cosmovisor would lose a plan, and let the old binary run past its height. */
-export function keepingPlans(actions: readonly UpgradeAction[], layout: CosmovisorLayout): readonly UpgradeAction[] {
+/**
+ * Refuses a stop after which Cosmovisor would lose a plan, and let the old binary run past its height. A rollback cannot
+ * wait, so it queues that plan again instead.
+ */
+export function keepingPlans(
+  actions: readonly UpgradeAction[],
+  layout: CosmovisorLayout,
+  { isRollback }: UpgradeRequest,
+): readonly UpgradeAction[] {
+  if (isRollback) return actions.map((action) => requeuingBeforeStart(action, layout));
   const refuse = async (): Promise<void> => {
     const problem = await batchProblem(layout);
     if (problem !== null) throw new AgentError('plans_pending', problem);
@@ -133,4 +141,16 @@ export function keepingPlans(actions: readonly UpgradeAction[], layout: Cosmovis
           },
         },
   );
+}
+
+/** The undo of the stop starts the node too. */
+function requeuingBeforeStart(action: UpgradeAction, layout: CosmovisorLayout): UpgradeAction {
+  const requeuing =
+    (step: UpgradeAction['execute']) =>
+    async (params: ActionParams): Promise<void> => {
+      if ((await params.runtime.status()).mainPid === null) await requeuePendingPlan(layout);
+      await step(params);
+    };
+  if (action.name === 'start_node') return { ...action, execute: requeuing(action.execute) };
+  return action.name === 'stop_node' ? { ...action, compensate: requeuing(action.compensate) } : action;
 }

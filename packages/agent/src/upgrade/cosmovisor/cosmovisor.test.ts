@@ -65,6 +65,16 @@ describe('before the plan', () => {
     expect([await node.events(), await node.read('data/upgrade-info.json')]).toEqual([[], JSON.stringify(PLAN)]);
   });
 
+  test('a rollback goes ahead, and queues the pending plan again for its restart', async () => {
+    node = await CosmovisorHost.start();
+    const later = { name: 'v3', height: 900 };
+    await node.write('data/upgrade-info.json', JSON.stringify(PLAN));
+    await node.write('data/upgrade-info.json.batch', JSON.stringify([later]));
+    expect(await node.send(Operation.UPGRADE, 'v1.1', { undoesAttemptId: 'earlier' })).toMatchObject(COMPLETED);
+    const files = () => Promise.all(['', '.batch'].map((end) => node.read(`data/upgrade-info.json${end}`)));
+    await expect.poll(files, { timeout: 60_000 }).toEqual([JSON.stringify(PLAN), JSON.stringify([later])]);
+  });
+
   test('a patch and a failed replacement leave the release in place, and an undo returns to the patch', async () => {
     node = await CosmovisorHost.start();
     await node.arm('v2');

@@ -80,7 +80,10 @@ export interface ActionParams {
   readonly driftReporting: DriftReporting;
   readonly probes?: ComponentProbes | undefined;
   readonly hostDifferences?: (() => Promise<readonly HostDifference[]>) | undefined;
+  /** The attempt saves the chain data, or has to restore it. */
   readonly takesCheckpoint?: boolean;
+  /** The swap at a fork, or its staging or plan. */
+  readonly forFork?: boolean;
   /** What the health check will need; absent for a rollback. */
   readonly healthProbes?: HealthProbes | undefined;
   /** The name of the preset that the component follows; empty or absent if it has none, and for a rollback. */
@@ -117,6 +120,8 @@ export interface HostDifference {
   readonly text: string;
   /** The port in agent.yaml, if it is about an endpoint. */
   readonly port?: number | undefined;
+  /** The path in agent.yaml that the unit's command lacks, if it is about one. */
+  readonly inUnit?: { readonly unit: string; readonly path: string } | undefined;
   /** What cannot work meanwhile. `probe`: the same as `health`, unless the node is only slow to open its port. */
   readonly breaks?: 'install' | 'health' | 'probe' | 'checkpoint' | undefined;
 }

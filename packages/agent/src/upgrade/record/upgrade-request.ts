@@ -64,6 +64,8 @@ export interface UpgradeRequest {
   readonly planName: string | null;
   /** The old version cannot pass the height that this upgrade is for. */
   readonly isFork: boolean;
+  /** It returns to the release from before an earlier attempt. */
+  readonly isRollback: boolean;
   /** Null: the chain data is neither saved nor restored. */
   readonly checkpoint: RequestedCheckpoint | null;
   /** How the health check will read the component; null for a rollback. */
@@ -139,6 +141,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     hooks: readHooks(payload.hooks),
     planName: payload.fork?.planName || payload.activation?.planName || null,
     isFork: payload.fork !== undefined || payload.activation !== undefined,
+    isRollback: payload.undoesAttemptId !== '',
     preset: payload.preset,
     healthProbes: payload.healthProbes ?? null,
   };
