@@ -1,5 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
+import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { packFiles } from '@hoodcloud/testkit/release-files';
 import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -59,6 +61,37 @@ describe('hoodctl upgrade', () => {
     expect(await upgrade(chain, '--yes')).toMatchObject({ code: 0, err: expect.stringContaining('already installs') });
     expect(await rig.rollouts(chain)).toMatchObject([{ strategy: 'canary' }]);
     expect((await rig.hoodctl(['upgrade', chain, 'v3'])).err).toMatch(/\(cometbft v2.0.0\) is active/);
+  });
+
+  it('does not start with --yes while a host would refuse, unless failures are allowed', async ({ onTestFinished }) => {
+    const chain = await released({ nodes: [] });
+    const fleet = GatewayFixture.over(rig.api.database);
+    onTestFinished(() => fleet.dispose());
+    const { credential } = await fleet.joinedNode({ name: 'moved', chain_profile_id: chain });
+    const agent = await fleet.agent((await fleet.gateway()).address, credential, {
+      capabilities: [...AGENT_CAPABILITIES],
+      platform: { os: 'linux', arch: 'amd64' },
+    });
+    const refused = async (...flags: string[]) => {
+      agent.heard.length = 0;
+      const run = upgrade(chain, ...flags);
+      const { preflightId } = await Promise.race([
+        agent.preflight(),
+        run.then(({ out, err }) => expect.unreachable(err + out)),
+      ]);
+      agent.send({
+        case: 'preflightResult',
+        value: { preflightId, refusals: [{ code: 'no_link', message: 'no link' }] },
+      });
+      return run;
+    };
+    expect(await refused()).toMatchObject({ code: 4 });
+    expect(await refused('--yes')).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/Not started: .*moved.*plan start/s),
+    });
+    expect(await rig.rollouts(chain)).toEqual([]);
+    expect(await refused('--yes', '--force-continue')).toMatchObject({ code: 0 });
   });
 
   it('has nothing to do when the nodes run the version', async () => {

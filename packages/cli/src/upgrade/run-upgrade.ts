@@ -1,5 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
+import { namesText } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
@@ -152,6 +153,12 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
     const next = `to install it anyway, repeat the command with ${upgrade.version} instead of "latest"`;
     return end(upgrade, { exitCode: EXIT.failed, sentence, next });
   }
+  const refusing = flags.yes ? nodesThatWouldPause(plan) : [];
+  if (refusing.length > 0) {
+    const sentence = `Not started: ${namesText(refusing)} would refuse the upgrade, and the rollout would pause there.`;
+    const next = `fix what the plan shows and repeat this command, or start anyway: hoodctl plan start ${saved.id} --watch`;
+    return end(upgrade, { exitCode: EXIT.failed, sentence, next });
+  }
   const when = plan.fork === undefined ? '' : ` at height ${plan.fork.height}`;
   const question = `${plan.downgrades ? 'Downgrade' : 'Upgrade'} ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}${when}?`;
   if (!flags.yes && !(await confirm(io, question))) {
@@ -159,6 +166,17 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
     return end(upgrade, { exitCode: EXIT.planWouldChange, sentence: 'Not started.', next });
   }
   return follow(upgrade, await api.post<RolloutDetail>(PATHS.savedPlanStart(saved.id), reason));
+}
+
+/**
+ * The nodes whose hosts would refuse, if that is more than the rollout tolerates. A fork starts regardless, because
+ * every node that is not armed would halt.
+ */
+function nodesThatWouldPause({ host_checks, failures_allowed, batches, fork }: RolloutPlanView): string[] {
+  if (fork !== undefined || failures_allowed === null) return [];
+  const names = new Set(host_checks?.refusals.flatMap(({ nodes }) => nodes.map(({ node_name }) => node_name)));
+  const hitsCanary = batches.some(({ canary, nodes }) => canary && nodes.some(({ node_name }) => names.has(node_name)));
+  return hitsCanary || names.size > failures_allowed ? [...names] : [];
 }
 
 /** The value of `--type` for the rollout. Any types that it leaves out are pointed out. */
