@@ -79,6 +79,27 @@ describe.runIf(hostsAvailable())('a server that 0.2.0 installed', { timeout: LON
     installed?.dispose();
   }, LONG);
 
+  it.each([
+    ['at once', '', 'with all of its data'],
+    ['after its migrations', 'execFileSync("/opt/npm/bin/hoodcloud", process.argv.slice(2));', 'on the backup'],
+  ])('is put back when the new release fails %s', async (_, work, outcome) => {
+    const script = '/srv/npm/bin/hoodcloud';
+    const before = await first.sh(`sha256sum ${script}; systemctl cat hoodcloud-server`);
+    await first.writeFile(
+      '/srv/broken',
+      `import { execFileSync } from 'node:child_process';\n${work}\nprocess.exit(1);\n`,
+    );
+    await first.sh(`cd /srv; tar -xzf /opt/new.tgz package/package.json package/dist/package/postgres/package.json
+node -e 'const { name, version, bin } = require("./package/package.json");
+fs.writeFileSync("package/package.json", JSON.stringify({ name, version, bin }));
+for (const file of Object.values(bin)) fs.copyFileSync("broken", "package/" + file)'
+tar -czf broken.tgz package`);
+    const output = await on(first, '/opt/npm/bin/hoodcloud server upgrade /srv/broken.tgz 2>&1 || echo "exit $?"');
+    expect(output).toMatch(new RegExp(`The earlier release runs again, ${outcome}.*exit 1`, 's'));
+    expect(await first.sh(`sha256sum ${script}; systemctl cat hoodcloud-server`)).toBe(before);
+    expect(await on(first, 'hoodctl node list')).toContain('first');
+  });
+
   it('is upgraded from a tarball, with a backup of its old schema first and its unit kept', async () => {
     const unit = await first.sh('systemctl cat hoodcloud-server');
     const output = await on(first, '/opt/npm/bin/hoodcloud server upgrade /opt/new.tgz');

@@ -81,7 +81,11 @@ export function quoted(word: string): string {
 
 /** The flags as they would be typed, for a message. */
 export function flagsText(flags: ServerFlags): string {
-  return Object.entries(FLAGS)
-    .flatMap(([flag, name]) => (flags[name] && flags[name] !== '-' ? [flag, quoted(flags[name])] : []))
-    .join(' ');
+  return flagWords(flags).map(quoted).join(' ');
+}
+
+export function flagWords(flags: ServerFlags): string[] {
+  return Object.entries(FLAGS).flatMap(([flag, name]) =>
+    flags[name] && flags[name] !== '-' ? [flag, flags[name]] : [],
+  );
 }

@@ -87,6 +87,10 @@ export async function installService(dataDir: string, unit: string): Promise<Loc
   return untilReady(dataDir, earlier);
 }
 
+export async function stopService(): Promise<void> {
+  await systemctl('stop', UNIT_NAME);
+}
+
 /** A user's services run only during a login, unless lingering is on. @returns whether the service starts at boot */
 export async function startAtBoot(): Promise<boolean> {
   if (isRoot()) return true;

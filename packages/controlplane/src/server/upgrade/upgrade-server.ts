@@ -9,13 +9,15 @@ import manifest from '../../../package.json' with { type: 'json' };
 import { backupName, saveBackup } from '../backup/save-backup.ts';
 import { flagsText, type InstalledService, installCommand, quoted } from '../installed-service.ts';
 import type { ServerConfig } from '../server-config.ts';
-import { isSetting, ownProgram, ServiceError, stopCommand } from '../service.ts';
+import { isSetting, journalCommand, ownProgram, ServiceError, stopCommand } from '../service.ts';
+import { EarlierRelease } from './earlier-release.ts';
 
 const PACKAGE = 'hoodcloud-rollout';
 const [PACKAGE_FILE, PLATFORM_FILE] = ['package/package.json', 'package/dist/package/postgres/package.json'];
 
 /**
- * Saves a backup, installs the tarball over the service's package, and restarts the service with its flags.
+ * Saves a backup, installs the tarball over the service's package, and restarts the service with its flags. If
+ * that fails, the earlier release is put back.
  * @param tarball without it, the service is switched to the program that is running this
  * @throws ServiceError, BackupError
  */
@@ -33,17 +35,48 @@ export async function upgradeServer(
   await saveBackup(server, backup, false);
   say(`Backup           ${backup}`);
   say(`Upgrading to     ${version}`);
-  if (source !== null) await installPackage(source.file, source.prefix);
+  const earlier = earlierRelease(service, source?.prefix);
+  await earlier?.keep();
+  const env = environmentFor(service);
+  if (source !== null) {
+    await installPackage(source.file, source.prefix).catch((error: unknown) => {
+      earlier?.discard();
+      throw error;
+    });
+  }
   // The new release writes its own unit, and finds the Temporal that it needs before it stops the service.
   const [node = '', ...args] = source === null ? ownProgram() : [process.execPath, service.script];
-  const install = spawn(node, [...args, 'server', 'install'], { stdio: 'inherit', env: environmentFor(service) });
-  if ((await once(install, 'exit'))[0] === 0) return;
-  const flags = flagsText(service.flags);
-  throw new ServiceError(
-    'The upgrade did not finish. Fix the cause above, and run `hoodcloud server install`.\n' +
-      `To roll back instead, install the earlier package and run: ${stopCommand()} && ` +
-      `hoodcloud server restore ${quoted(backup)} --force ${flags} && ${installCommand(service)}`,
-  );
+  const install = spawn(node, [...args, 'server', 'install'], { stdio: 'inherit', env });
+  if ((await once(install, 'exit'))[0] === 0) return earlier?.discard();
+  const byHand = `${stopCommand()} && hoodcloud server restore ${quoted(backup)} --force ${flagsText(service.flags)} && ${installCommand(service)}`;
+  if (earlier === null) {
+    throw new ServiceError(
+      'The upgrade did not finish. Fix the cause above, and run `hoodcloud server install`.\n' +
+        `To roll back instead, install the earlier package and run: ${byHand}`,
+    );
+  }
+  say('Rolling back to the earlier release.');
+  const wasRestored = await earlier.putBack(server, backup, env).catch((cause: Error) => {
+    throw new ServiceError(
+      `The upgrade failed, and the earlier release did not start again: ${cause.message.trim()}\n` +
+        `To restore the backup, with that release and an empty database if it is external, run: ${byHand}`,
+      { cause },
+    );
+  });
+  const data = wasRestored
+    ? `on the backup. Changes made during the upgrade are lost; the newer data was moved aside in ${server.dataDir}`
+    : 'with all of its data';
+  throw new ServiceError(`The upgrade failed. The earlier release runs again, ${data}.\nSee why: ${journalCommand()}`);
+}
+
+/**
+ * @param prefix npm's, if the upgrade installs a package there
+ * @returns null if the operator has installed the new release over it
+ */
+function earlierRelease(service: InstalledService, prefix: string | undefined): EarlierRelease | null {
+  if (prefix === undefined) return ownProgram().at(-1) === service.script ? null : new EarlierRelease(service, null);
+  const [installed, copy] = [join(prefix, 'lib/node_modules', PACKAGE), join(prefix, 'lib', `.${PACKAGE}.earlier`)];
+  return new EarlierRelease(service, { installed, copy });
 }
 
 /** An upgrade changes no setting, whatever this shell has set. Its proxy and session bus are still needed. */
