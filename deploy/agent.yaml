@@ -4,11 +4,6 @@ control_plane:
   tls: {}
 state_dir: /var/lib/hoodcloud
 components:
-  # the agent itself, so that a rollout can upgrade it like any other component
-  - binary_name: hoodcloud-agent
-    install_path: /usr/bin/hoodcloud-agent
-    data_dir: /var/lib/hoodcloud
-    runtime: { type: systemd, unit: hoodcloud-agent.service }
   # the node of this host, for example:
   # - binary_name: cometbft
   #   install_path: /usr/local/bin/cometbft

@@ -76,10 +76,11 @@ enroll() {
 }
 
 # `hoodctl agent upgrade` prints this line for agents that take no upgrade from the control plane.
-if [ "$*" = --upgrade-agent ]; then
+if [ "${1:-}" = --upgrade-agent ]; then
+  shift
   [ -x /usr/bin/hoodcloud-agent ] || refuse "this host has no agent in /usr/bin to upgrade"
   download
-  "$stage/hoodcloud-agent" replace-installed
+  "$stage/hoodcloud-agent" replace-installed "$@"
   exit
 fi
 

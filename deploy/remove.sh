@@ -26,7 +26,7 @@ sh "$here/debian/prerm" remove
 rm -f /usr/bin/hoodcloud-agent /usr/lib/systemd/system/hoodcloud-agent.service /usr/lib/systemd/system/hoodcloud-agent-upgrade.service
 sh "$here/debian/postrm" remove
 if [ "$keep" = no ]; then
-  rm -f /etc/hoodcloud/agent.yaml /etc/hoodcloud/gateway-ca.pem
+  rm -f /etc/hoodcloud/gateway-ca.pem
   sh "$here/debian/postrm" purge
 fi
 if [ "$here" = /usr/lib/hoodcloud-agent ]; then rm -rf "$here"; fi

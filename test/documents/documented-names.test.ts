@@ -12,7 +12,7 @@ const FOR_DEVELOPERS = /^(CONTRIBUTING|docs\/(testing|checklists|architecture|de
 
 /** Flags and keys that belong to none of the three programs, by their owner. */
 const NOT_OURS = {
-  scripts: '--exit --report --arch --upgrade-agent',
+  scripts: '--exit --report --arch --upgrade-agent --even-if-armed',
   docker: '--rm --env-file --user',
   cosmos: '--home --cosmovisor-config timeout_commit max_num_inbound_peers',
   ethereum: '--http --http.api --rpc --cache --beacon-liveness-tracking-enabled slashing_protection',

@@ -32,12 +32,13 @@ const MTIME = 1_767_225_600;
 const FILES = {
   '/usr/lib/systemd/system/hoodcloud-agent.service': ['systemd/hoodcloud-agent.service', 0o644],
   '/usr/lib/systemd/system/hoodcloud-agent-upgrade.service': ['systemd/hoodcloud-agent-upgrade.service', 0o644],
-  '/etc/hoodcloud/agent.yaml': ['agent.yaml', 0o644],
+  // Not a conffile: when the sample changes, dpkg would offer to replace every operator's file with it.
+  '/usr/lib/hoodcloud-agent/agent.yaml': ['agent.yaml', 0o644],
   '/usr/share/doc/hoodcloud-agent/copyright': ['../LICENSE', 0o644],
   '/usr/lib/hoodcloud-agent/remove.sh': ['remove.sh', 0o755],
 };
 const SCRIPTS = ['preinst', 'postinst', 'prerm', 'postrm'];
-const CONTROL = [...SCRIPTS, 'conffiles', 'control'].map((name) => `debian/${name}`);
+const CONTROL = [...SCRIPTS, 'control'].map((name) => `debian/${name}`);
 
 /**
  * Builds the Debian package. The build is reproducible, and cached by the hash of its contents.
@@ -99,7 +100,6 @@ function layFiles(tree, program) {
 
 function layControl(tree, arch) {
   for (const script of SCRIPTS) lay(join(DEPLOY, 'debian', script), join(tree, 'DEBIAN', script), 0o755);
-  lay(join(DEPLOY, 'debian/conffiles'), join(tree, 'DEBIAN/conffiles'), 0o644);
   const values = {
     VERSION: version(),
     ARCHITECTURE: DEBIAN_ARCHITECTURES[arch],

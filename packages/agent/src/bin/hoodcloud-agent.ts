@@ -128,10 +128,13 @@ program
     await upgradeAgent(await loadConfig(options.config), agentLog());
   });
 
-program.command('replace-installed', { hidden: true }).action(async () => {
-  const { replaceAgent } = await import('../app/enroll/replace-agent.ts');
-  process.stdout.write(`${await replaceAgent(await loadConfig(DEFAULT_CONFIG))}\n`);
-});
+program
+  .command('replace-installed', { hidden: true })
+  .option('--even-if-armed', 'also while a node is armed for a fork', false)
+  .action(async ({ evenIfArmed }: { evenIfArmed: boolean }) => {
+    const { replaceAgent } = await import('../app/enroll/replace-agent.ts');
+    process.stdout.write(`${await replaceAgent(await loadConfig(DEFAULT_CONFIG), evenIfArmed)}\n`);
+  });
 
 program
   .command(SUPERVISE, { hidden: true })

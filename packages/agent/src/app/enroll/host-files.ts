@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import * as z from 'zod/mini';
 import { type AgentConfig, parseAgentConfig } from '../../config/agent-config.ts';
+import { readYaml } from '../../config/read-yaml.ts';
 import { type NodeReport, reportNode } from '../../connection/gateway-channel.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { ownIds, removeDurably, replaceFile } from '../../host/atomic-file.ts';
@@ -14,6 +16,11 @@ import type { AgentService } from './agent-service.ts';
 
 /** The address in the example that the installers put in place. */
 const EXAMPLE_ADDRESS = 'gateway.example.org:9090';
+const untouchedExample = z.object({
+  control_plane: z.object({ address: z.literal(EXAMPLE_ADDRESS) }),
+  components: z.null(),
+  nodes: z.optional(z.null()),
+});
 
 /** Where the pinned CA is kept. */
 export function authorityFile(configFile: string): string {
@@ -26,8 +33,11 @@ export function authorityFile(configFile: string): string {
  */
 export async function existingConfig(file: string): Promise<AgentConfig | null> {
   if (!existsSync(file)) return null;
-  const config = parseAgentConfig(file, await readFile(file));
+  const content = await readFile(file);
+  if (untouchedExample.safeParse(readYaml(file, content, z.unknown())).success) return null;
+  const config = parseAgentConfig(file, content);
   const { control_plane, components, nodes = [] } = config;
+  // The examples of 0.1.0 and 0.2.0 listed the agent itself.
   const isExample = control_plane.address === EXAMPLE_ADDRESS && nodes.length === 0 && components.every(isOwnComponent);
   return isExample ? null : config;
 }

@@ -10,6 +10,8 @@ import { copyDurably } from '../../runtime/backup/file-backup.ts';
 import { hadSession } from '../../self-upgrade/handover.ts';
 import { AGENT_PATH, agentComponent } from '../../self-upgrade/own-component.ts';
 import { attemptInProgress } from '../../upgrade/record/attempt-store.ts';
+import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
+import { activationOf } from '../../upgrade/staging/staging.ts';
 import { systemdAgentService } from './agent-service.ts';
 
 const CONNECT_MS = 90_000;
@@ -24,11 +26,11 @@ const EXECUTABLE = { mode: 0o755, uid: 0, gid: 0 };
  * @returns what to tell the operator
  * @throws AgentError `upgrade_open`, `self_upgrade_unavailable`
  */
-export async function replaceAgent(host: AgentConfig): Promise<string> {
+export async function replaceAgent(host: AgentConfig, evenIfArmed: boolean): Promise<string> {
   try {
     await copyDurably(AGENT_PATH, PREVIOUS, EXECUTABLE);
     await copyDurably('/proc/self/exe', NEXT, EXECUTABLE);
-    await requireNoOpenAttempt(host);
+    await requireUndisturbed(host, evenIfArmed);
   } catch (error) {
     for (const path of [PREVIOUS, NEXT]) await rm(path, { force: true });
     throw error;
@@ -44,10 +46,19 @@ export async function replaceAgent(host: AgentConfig): Promise<string> {
   return `The agent is now ${AGENT_VERSION} and has connected. No node was restarted.`;
 }
 
-async function requireNoOpenAttempt(host: AgentConfig): Promise<void> {
+/** An agent that is away, or fails, at a fork's height leaves its node halted. @throws AgentError `upgrade_open` */
+export async function requireUndisturbed(host: AgentConfig, evenIfArmed: boolean): Promise<void> {
   for (const { state_dir } of nodesOf(host)) {
     const open = await attemptInProgress(state_dir);
     if (open) throw new AgentError('upgrade_open', `${open.binaryName} is being upgraded: try again after that`);
+    for (const staged of evenIfArmed ? [] : await (await StagedCommands.open(state_dir)).list()) {
+      const activation = activationOf(staged);
+      if (activation === null || (activation.expiresAtMs ?? Number.POSITIVE_INFINITY) <= Date.now()) continue;
+      throw new AgentError(
+        'upgrade_open',
+        `nothing was changed, because ${staged.binaryName} is armed for height ${activation.height}: try again after the fork or, if that is still hours away, add --even-if-armed to the line`,
+      );
+    }
   }
 }
 

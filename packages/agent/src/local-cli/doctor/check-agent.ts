@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AgentError } from '../../errors/agent-error.ts';
 import { call } from '../../runtime/systemd/systemctl.ts';
+import { ownComponent } from '../../self-upgrade/own-component.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { isAgentRunning } from '../../state/agent-lock.ts';
 import { type Check, type Finding, ok, trouble, warning } from './finding.ts';
@@ -16,6 +17,19 @@ export const checkMembership: Check = async ({ config }) => [
     ? ok('user', 'running as root')
     : warning('user', 'not running as root, so some checks are incomplete', 'run doctor as root'),
 ];
+
+/** The samples of 0.1.0 and 0.2.0 listed the agent, so an operator may never have chosen that. */
+export const checkOwnComponent: Check = async ({ config }) => {
+  if (ownComponent(config)?.signed_by !== null) return [];
+  const found = 'agent.yaml lists the agent itself, so an API key can choose the binary that runs as root';
+  return [
+    warning(
+      'agent upgrades',
+      found,
+      'delete that component, which `hoodctl agent upgrade` does not need, or set signed_by for it',
+    ),
+  ];
+};
 
 async function credential(stateDir: string): Promise<Finding> {
   try {

@@ -7,7 +7,7 @@ import { describeError } from '../../errors/agent-error.ts';
 import { changesOfHost } from '../../host-changes/current-changes.ts';
 import { canChange } from '../../host-changes/host-watch.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
-import { checkClock, checkMembership } from './check-agent.ts';
+import { checkClock, checkMembership, checkOwnComponent } from './check-agent.ts';
 import { checkComponents, checkEndpoints } from './check-components.ts';
 import { checkGateway } from './check-gateway.ts';
 import { checkBackups, checkLeftovers } from './check-leftovers.ts';
@@ -16,6 +16,7 @@ import { type Check, type ExaminedComponent, type Finding, ok, type Patient, tro
 
 const CHECKS: Readonly<Record<string, Check>> = {
   membership: checkMembership,
+  'agent upgrades': checkOwnComponent,
   gateway: checkGateway,
   components: checkComponents,
   endpoints: checkEndpoints,
