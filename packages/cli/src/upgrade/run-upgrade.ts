@@ -103,7 +103,7 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
   return follow(upgrade, active);
 }
 
-/** An armed fork may give way to a patch, or to another release for its height. The control plane decides that. */
+/** An armed fork may give way to a patch, or to another release or client for its height. The control plane decides that. */
 function mayYield({ fork }: Upgrade, active: RolloutDetail | null, height: number | undefined): boolean {
   if (active?.direction !== 'upgrade') return false;
   // The active rollout may be a patch to which the armed one has yielded.

@@ -89,7 +89,7 @@ export const forkProgressSchema = z
           status: z
             .enum(NODE_UPGRADE_STATUSES)
             .nullable()
-            .describe("The node's status in the rollout; null if the rollout does not cover it."),
+            .describe("The node's status in its client's rollout for this height; null if none covers it."),
           version: z.string().nullable().describe('The version that the node runs; null if unknown.'),
           height: z.number().int().nullable().describe('The last height that the node reported; null if none.'),
           ready: z.boolean().describe('Whether the node is ready, as `readiness` defines it.'),

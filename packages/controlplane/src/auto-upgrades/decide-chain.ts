@@ -16,6 +16,7 @@ import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-ann
 import type { Db } from '../db/database.ts';
 import type { ChainReaders } from '../manifests/chain-files.ts';
 import { signaturesOf } from '../manifests/chain-start.ts';
+import { loadArmedRollouts } from '../rollouts/claim/claim-chain.ts';
 import { ownerOf } from '../rollouts/store/chain-owner.ts';
 import { loadFleet } from '../upcoming/load-calendar-facts.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
@@ -53,6 +54,7 @@ export async function decideChain(
     const before = covering.flatMap(({ spec }) => spec.releases?.after.map((first) => first.chain) ?? []);
     const facts: AutomaticFacts = {
       ...shared,
+      ...(owner && (await mayArmBeside(db, upgrade)) && { chainOwner: null }),
       ...announcedFacts(upgrade, announcements),
       verifiesSignatures: signaturesOf(runtime, upgrade.binary_name).required,
       scheme: await files.chains.versionScheme(chain, upgrade.binary_name),
@@ -65,6 +67,12 @@ export async function decideChain(
     if (decision !== null) decided.push({ upgrade, decision });
   }
   return decided.sort((one, other) => Number(one.upgrade.height === null) - Number(other.upgrade.height === null));
+}
+
+/** Whether the chain is taken only by other clients that are armed for the upgrade's height. */
+async function mayArmBeside(db: Db, { chain_profile_id, binary_name, height }: UpcomingUpgradeView): Promise<boolean> {
+  const armed = height === null ? [] : await loadArmedRollouts(db, chain_profile_id, binary_name);
+  return armed.length > 0 && armed.every(({ binary, fork }) => binary !== binary_name && fork.height === height);
 }
 
 function announcedFacts(upgrade: UpcomingUpgradeView, all: readonly UpgradeAnnouncement[]) {

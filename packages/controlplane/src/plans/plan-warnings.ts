@@ -67,7 +67,7 @@ export async function planWarnings(
   ];
 }
 
-/** A fork stops every client of the chain, but a rollout and its readiness cover only one. */
+/** A fork stops every client of the chain, but a rollout covers only one. */
 async function otherClientWarnings(db: Db, { draft: { request, upgrade } }: PreparedRollout): Promise<string[]> {
   if (upgrade.fork === undefined) return [];
   const rows = await db
@@ -78,13 +78,16 @@ async function otherClientWarnings(db: Db, { draft: { request, upgrade } }: Prep
     .where(
       sql<boolean>`(select bool_and(binary_name <> ${upgrade.binary_name}) from node_components where node_id = n.id)`,
     )
+    .where(sql<boolean>`n.id not in (select rn.node_id from rollout_nodes rn join rollouts r on r.id = rn.rollout_id
+      where r.chain_profile_id = ${request.chain_profile_id} and r.start_at_height = ${upgrade.fork.height}
+        and r.direction = 'upgrade' and r.status <> 'canceled' and rn.status <> 'skipped')`)
     .orderBy('n.name')
     .execute();
   if (rows.length === 0) return [];
   const names = rows.slice(0, 10).map(({ name }) => name);
   const more = rows.length > names.length ? ` and ${rows.length - names.length} more` : '';
   return [
-    `This rollout does not prepare nodes without ${upgrade.binary_name} for the fork: ${names.join(', ')}${more}.`,
+    `This rollout does not prepare nodes without ${upgrade.binary_name} for the fork: ${names.join(', ')}${more}. Arm each other client with its own upgrade for this height.`,
   ];
 }
 

@@ -41,7 +41,7 @@ export async function loadArmingGates(
       return {
         quorumHold: candidate ? quorumHold(candidate, context) : null,
         exceedsQuorum: quorum !== null && exceedsQuorum(fleet.get(nodeId)?.votingPower ?? null, quorum),
-        yielded: rollout.yielded ?? false,
+        yielded: rollout.yielded === true && !rollout.besideOwner,
         leftMs: at === null ? null : at - now.getTime(),
       };
     },
@@ -52,7 +52,7 @@ interface DueCommand {
   readonly node: StagedNode;
   readonly row: StagedRow;
   readonly goal: StageGoal;
-  /** A node of the rollout is being restarted. */
+  /** A node of the chain is being restarted. */
   readonly isBusy: boolean;
   readonly earlier: OtherRow | null;
 }

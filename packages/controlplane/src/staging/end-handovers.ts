@@ -55,7 +55,9 @@ async function whyReleaseEnds(tx: Db, rollout: RolloutRow, others: readonly Roll
   if (rows.some(({ attempt_count, stage_state }) => attempt_count > 0 || stage_state === 'activated')) return null;
   const pending = rows.filter(({ status }) => status === 'pending').map(({ node_id }) => node_id);
   const otherRows = await loadOtherRows(tx, rollout);
-  const later = others.findLast((one) => one.activation !== 'rollout' && one.created_at > rollout.created_at);
+  const later = others.findLast(
+    (one) => one.activation !== 'rollout' && one.binary_name === rollout.binary_name && one.created_at > rollout.created_at,
+  );
   const isResolved = rollout.status === 'pending' || rollout.targets_resolved_at !== null;
   if (later && isResolved && pending.every((nodeId) => otherRows.get(nodeId)?.some(hasReplaced))) {
     const replaced = reason('release_replaced', { version: later.target_version, rollout: later.id });

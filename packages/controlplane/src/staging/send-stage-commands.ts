@@ -89,6 +89,7 @@ async function sendForRollout(
   const gates = arms || setsHaltHeight ? await loadArmingGates(tx, sources.chains, rolloutId, now) : null;
   let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
   let isBusy = nodes.some((node) => isRestarting(factsOf(node, now, gates)));
+  isBusy ||= setsHaltHeight && (await restartsOtherClient(tx, rollout, now));
   let reported = 0;
   for (const node of nodes) {
     const others = node.status === 'pending' ? otherRows.get(node.node_id) : undefined;
@@ -112,6 +113,24 @@ async function sendForRollout(
     reported += 1;
   }
   return reported;
+}
+
+/** Whether the rollout of another client is restarting a node of the chain for a halt height. */
+async function restartsOtherClient(tx: Db, { chain_profile_id, binary_name }: RolloutRow, now: Date): Promise<boolean> {
+  const commanded = await tx
+    .selectFrom('rollouts as r')
+    .innerJoin('rollout_nodes as rn', 'rn.rollout_id', 'r.id')
+    .innerJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
+    .innerJoin('nodes as n', 'n.id', 'rn.node_id')
+    .select(['rn.stage_goal as stageGoal', 'rn.stage_state as stageState', 'n.last_heartbeat_at'])
+    .where('r.chain_profile_id', '=', chain_profile_id)
+    .where('r.binary_name', '<>', binary_name)
+    .where(sql<boolean>`r.release_spec ? 'halt_config'`)
+    .where('c.result_taken_at', 'is', null)
+    .execute();
+  return commanded.some((row) =>
+    isRestarting({ ...row, hasOpenCommand: true, online: isOnline(row.last_heartbeat_at, now) }),
+  );
 }
 
 /** A queued component stages nothing new while its group is paused, as a paused rollout does not. */

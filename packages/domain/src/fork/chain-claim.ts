@@ -28,8 +28,11 @@ export interface ArmedRollout extends Claimant {
 export type ChainPace = Pick<ChainFacts, 'bestHeight' | 'blockIntervalMs'>;
 
 export type ChainClaim =
-  /** `patch`: it has the chain until it ends or the fork is near. `replace`: it takes over node by node. */
-  | { readonly kind: 'patch' | 'replace'; readonly armed: ArmedRollout }
+  /**
+   * `patch`: it has the chain until it ends or the fork is near. `replace`: it takes over node by node. `beside`: it
+   * arms the nodes of another client for the same fork.
+   */
+  | { readonly kind: 'patch' | 'replace' | 'beside'; readonly armed: ArmedRollout }
   | { readonly kind: 'refused'; readonly why: string };
 
 /** Within this many blocks, the agents prepare their swaps. */
@@ -43,23 +46,32 @@ const RESTART_MS = 60_000;
  * @param armed oldest first; not empty
  */
 export function decideClaim(wanted: Claimant, armed: readonly ArmedRollout[], chain: ChainPace): ChainClaim {
-  const newest = armed.at(-1);
+  const own = armed.findLast(({ binary }) => binary === wanted.binary);
+  const newest = own ?? armed.at(-1);
   if (newest === undefined) throw new Error('no rollout is armed');
   const isPatch = wanted.height === null;
-  const [problem = null] = isPatch
-    ? armed.flatMap((one) => whyNoPatch(wanted, one, chain) ?? [])
-    : [whyNoReplacement(wanted, newest)];
-  if (problem === null) return { kind: isPatch ? 'patch' : 'replace', armed: newest };
-  const what = `Rollout ${newest.id} has armed ${newest.binary} ${newest.version} for ${forkText(newest.fork)}`;
-  return { kind: 'refused', why: `${what}. ${problem}` };
+  for (const one of armed.toReversed()) {
+    const problem = isPatch ? whyNoPatch(wanted, one, chain) : whyNoFork(wanted, one, one === own);
+    if (problem === null) continue;
+    const what = `Rollout ${one.id} has armed ${one.binary} ${one.version} for ${forkText(one.fork)}`;
+    return { kind: 'refused', why: `${what}. ${problem}` };
+  }
+  return { kind: isPatch ? 'patch' : own ? 'replace' : 'beside', armed: newest };
+}
+
+function whyNoFork(wanted: Claimant, armed: ArmedRollout, isReplaced: boolean): string | null {
+  const isSameFork =
+    wanted.fork?.height === armed.fork.height && wanted.fork.plan?.toLowerCase() === armed.fork.plan?.toLowerCase();
+  if (!isSameFork)
+    return 'Only a release for the same fork can replace it or be armed beside it: wait for it to finish, or cancel it.';
+  if (wanted.binary === armed.binary) return isReplaced ? whyNoReplacement(wanted, armed) : null;
+  const covered = new Set(armed.nodeIds);
+  return wanted.nodeIds?.some((id) => covered.has(id))
+    ? `Some nodes run both ${armed.binary} and ${wanted.binary}, and only one component of a node can be armed.`
+    : null;
 }
 
 function whyNoReplacement(wanted: Claimant, armed: ArmedRollout): string | null {
-  const isSameFork =
-    wanted.binary === armed.binary &&
-    wanted.fork?.height === armed.fork.height &&
-    wanted.fork.plan?.toLowerCase() === armed.fork.plan?.toLowerCase();
-  if (!isSameFork) return 'Only a release for the same fork can replace it: wait for it to finish, or cancel it.';
   const isSame = wanted.manifestHash === armed.manifestHash && wanted.checksums.join() === armed.checksums.join();
   const covered = new Set(armed.nodeIds ?? wanted.nodeIds);
   if (isSame && (wanted.nodeIds ?? []).every((id) => covered.has(id)))

@@ -111,7 +111,7 @@ export function isRestarting(row: Row): boolean {
  * The staging command to send in a rollout that sets halt heights. Arming and unstaging restart a node, so only one node
  * at a time gets them, or the chain would halt early. Downloading and disarming do not wait.
  * @param goal the command that is due
- * @param isBusy whether any node of the rollout `isRestarting`
+ * @param isBusy whether any node of the chain `isRestarting`
  */
 export function pacedGoal(goal: StageGoal, row: Row, isBusy: boolean): StageGoal | null {
   if (goal === 'armed' && row.stageGoal === null) return 'staged';
@@ -135,7 +135,7 @@ export interface RestartFacts {
   readonly quorumHold: Reason | null;
   /** The node alone has so much voting power that the guard never lets it stop. */
   readonly exceedsQuorum: boolean;
-  /** The rollout has yielded its chain. */
+  /** The rollout has yielded its chain to a patch or to its replacement. */
   readonly yielded: boolean;
   /** Milliseconds until the height; null if unknown. */
   readonly leftMs: number | null;

@@ -71,7 +71,7 @@ export function rolloutRoutes(api: FastifyInstance, parts: RolloutRouteParts): v
     description:
       'Creates a pending rollout from a manifest (`upgrade_id`) or from the fields of the request. No node ' +
       'changes until the rollout is started. A chain can have only one active rollout or group, but an armed ' +
-      'fork yields it to a rollout without a height, or to another release for the same fork. All ' +
+      'fork yields it to a rollout without a height, or to another release or client for the same fork. All ' +
       'validation errors are returned together. With `dry_run`, returns the plan (200) and creates nothing.',
     ...mutationSchema,
     body: createRolloutSchema,

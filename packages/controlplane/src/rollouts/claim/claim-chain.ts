@@ -45,7 +45,7 @@ export function claimantOf(fields: ClaimFields, nodeIds: Claimant['nodeIds'] = n
 
 /** What a rollout may do on a chain that has an owner; null if it has to wait for the owner to end. */
 export async function loadClaim(db: Db, chain: string, wanted: Claimant): Promise<ChainClaim | null> {
-  const armed = await loadArmedRollouts(db, chain);
+  const armed = await loadArmedRollouts(db, chain, wanted.fork === null ? undefined : wanted.binary);
   if (armed.length === 0) return null;
   const owner = await ownerOf(db, chain);
   // There is one patch at a time, but a release can be replaced meanwhile.
@@ -55,7 +55,7 @@ export async function loadClaim(db: Db, chain: string, wanted: Claimant): Promis
 
 /**
  * Has an armed owner yield the chain, if `wanted` may have it. The owner's lock keeps it from starting a node meanwhile.
- * @returns whether `wanted` is a replacement that starts out yielded, because a patch has the chain
+ * @returns whether `wanted` is a fork that starts out yielded, because a patch has the chain
  */
 export async function makeWay(tx: Db, chain: string, wanted: Claimant): Promise<boolean> {
   const owner = await ownerOf(tx, chain);
@@ -69,8 +69,11 @@ export async function makeWay(tx: Db, chain: string, wanted: Claimant): Promise<
   return false;
 }
 
-/** The chain's rollouts whose agents swap by themselves, oldest first; none once one of them has changed a node. */
-export async function loadArmedRollouts(db: Db, chain: string): Promise<ArmedRollout[]> {
+/**
+ * The chain's rollouts whose agents swap by themselves, oldest first; none once one of them has changed a node.
+ * @param client only its rollouts must not have changed a node, because the chain may need this client to continue
+ */
+export async function loadArmedRollouts(db: Db, chain: string, client?: string): Promise<ArmedRollout[]> {
   const rows = await db
     .selectFrom('rollouts as r')
     .selectAll('r')
@@ -88,7 +91,9 @@ export async function loadArmedRollouts(db: Db, chain: string): Promise<ArmedRol
     .where('activation', '<>', 'rollout')
     .orderBy('created_at')
     .execute();
-  if (rows.some(({ has_begun }) => has_begun) || rows.every(({ status }) => status === 'pending')) return [];
+  const isInTheWay = ({ has_begun, binary_name, direction }: (typeof rows)[number]): boolean =>
+    has_begun && (binary_name === (client ?? binary_name) || direction === 'rollback');
+  if (rows.some(isInTheWay) || rows.every(({ status }) => status === 'pending')) return [];
   const armed: ArmedRollout[] = [];
   for (const row of rows) {
     const { fork, ...claimant } = claimantOf(row, row.pending_ids);

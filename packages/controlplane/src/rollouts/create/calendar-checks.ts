@@ -124,6 +124,6 @@ async function leftOut(db: Db, { request, upgrade }: RolloutDraft, nodes: readon
   const names = rows.slice(0, MOST_NAMES).map(({ name }) => name);
   const more = rows.length > names.length ? ` and ${rows.length - names.length} more` : '';
   return [
-    `This rollout leaves out ${names.join(', ')}${more}, which will halt at the fork. A chain has one rollout at a time, so include every node type in this one.`,
+    `This rollout leaves out ${names.join(', ')}${more}, which will halt at the fork. A client has one rollout at a time, so include every node type in this one.`,
   ];
 }

@@ -29,10 +29,11 @@ export function claimProblems(claim: ChainClaim | null): FieldError[] {
   return [{ rule: 5, code: 'active_rollout', field: 'chain_profile_id', message: claim.why }];
 }
 
-/** What a patch or a replacement means for the rollout that is armed. */
+/** What a patch, a replacement or another client's release means for the rollout that is armed. */
 export function claimWarnings(claim: ChainClaim | null, { request }: RolloutDraft): string[] {
   if (claim === null || claim.kind === 'refused') return [];
-  const { id, version, fork } = claim.armed;
+  const { id, binary, version, fork } = claim.armed;
+  if (claim.kind === 'beside') return [`Rollout ${id} stays armed with ${binary} ${version} for the same fork.`];
   if (claim.kind === 'replace') {
     return [
       `It replaces ${version} of rollout ${id}. A node stays armed with ${version} until this release is staged there, and crosses with ${version} if that fails.`,

@@ -1,5 +1,6 @@
 import type { ForkPosition } from '@hoodcloud/domain/fork/fork-position';
-import type { ForkNodeFacts, ForkReading } from '@hoodcloud/domain/fork/fork-readiness';
+import { type ForkNodeFacts, type ForkReading, isBeyondFork } from '@hoodcloud/domain/fork/fork-readiness';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { compareBaseVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
@@ -36,8 +37,76 @@ export interface ForkNodeRow extends ForkNodeFacts {
   readonly detail: string | null;
 }
 
-/** Every node of the rollout's chain that needs the fork's binary, validators first. */
+/** Every node of the rollout's chain that needs an upgrade at its height, whichever client it runs. */
 export async function loadForkNodes(
+  db: Db,
+  rollout: RolloutRow,
+  fleet: RolloutSnapshot['fleet'],
+  now: Date,
+): Promise<ForkNodeRow[]> {
+  const nodes = await loadNodesOfClient(db, rollout, fleet, now);
+  const strangers = await loadNodesOfOtherClients(db, rollout, now);
+  if (strangers.length === 0) return nodes;
+  const covered = new Map<string, ForkNodeRow>();
+  for (const other of await loadOtherClientsRollouts(db, rollout)) {
+    const note = `Its rollout is ${other.id}.`;
+    for (const node of await loadNodesOfClient(db, other, new Map(), now))
+      covered.set(node.id, { ...node, detail: node.detail === null ? note : `${node.detail} ${note}` });
+  }
+  // A node without a height, such as a remote signer, does not follow the chain. One beyond the fork needed nothing.
+  const fork = { height: rollout.start_at_height ?? 0 };
+  const willHalt = ({ position: { height } }: ForkNodeRow): boolean => height !== null && !isBeyondFork(height, fork);
+  return [...nodes, ...strangers.flatMap((node) => covered.get(node.id) ?? (willHalt(node) ? node : []))];
+}
+
+/** For each other client, its newest rollout for the same height. */
+function loadOtherClientsRollouts(db: Db, rollout: RolloutRow): Promise<RolloutRow[]> {
+  return db
+    .selectFrom('rollouts')
+    .selectAll()
+    .distinctOn('binary_name')
+    .where('chain_profile_id', '=', rollout.chain_profile_id)
+    .where('binary_name', '<>', rollout.binary_name)
+    .where('start_at_height', '=', rollout.start_at_height)
+    .where('direction', '=', 'upgrade')
+    .where('status', '<>', 'canceled')
+    .orderBy('binary_name')
+    .orderBy('created_at', 'desc')
+    .execute();
+}
+
+/** The chain's nodes that lack the rollout's component, as they stand if no rollout covers them. */
+async function loadNodesOfOtherClients(db: Db, rollout: RolloutRow, now: Date): Promise<ForkNodeRow[]> {
+  const rows = await selectChainNodes(db, rollout)
+    .innerJoin('node_components as c', 'c.node_id', 'n.id')
+    .select(['n.id', 'n.name', 'n.node_type', 'n.height', 'n.height_grew_at', 'n.last_heartbeat_at'])
+    .select(sql<string | null>`n.voting_power::text`.as('power'))
+    .select(
+      sql<string>`string_agg(c.binary_name, ' and ' order by c.binary_name)
+        filter (where c.binary_name <> ${AGENT_BINARY_NAME})`.as('clients'),
+    )
+    .where(
+      sql<boolean>`not exists (select from node_components where node_id = n.id and binary_name = ${rollout.binary_name})`,
+    )
+    .groupBy('n.id')
+    .execute();
+  return rows.map((row) => ({
+    id: row.id,
+    name: row.name,
+    type: row.node_type,
+    version: null,
+    status: null,
+    stageState: null,
+    votingPower: row.power === null ? null : BigInt(row.power),
+    online: isOnline(row.last_heartbeat_at, now),
+    position: { ...NO_POSITION, height: row.height, heightGrewAt: row.height_grew_at?.getTime() ?? null },
+    reading: null,
+    detail: `It runs ${row.clients}, which needs its own upgrade for this height: hoodctl upgrade with --component.`,
+  }));
+}
+
+/** The nodes that need the rollout's binary, validators first. */
+async function loadNodesOfClient(
   db: Db,
   rollout: RolloutRow,
   fleet: RolloutSnapshot['fleet'],
@@ -111,11 +180,22 @@ function loadRivals(db: Db, rollout: RolloutRow) {
     .execute();
 }
 
+/** Validators first. A node that syncs from genesis months later does not bring the fork back. */
+function selectChainNodes(db: Db, { chain_profile_id: chain, ended_at: endedAt }: RolloutRow) {
+  const nodes = db
+    .selectFrom('nodes as n')
+    .where('n.chain_profile_id', '=', chain)
+    .where('n.removed_at', 'is', null)
+    .where('n.state', 'not in', ['terminating', 'terminated'])
+    .orderBy('n.voting_power', (order) => order.desc().nullsLast())
+    .orderBy('n.name');
+  return endedAt === null ? nodes : nodes.where('n.created_at', '<=', endedAt);
+}
+
 function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
-  const { binary_name: binary, ended_at: endedAt } = rollout;
+  const { binary_name: binary } = rollout;
   return (
-    db
-      .selectFrom('nodes as n')
+    selectChainNodes(db, rollout)
       .leftJoin('node_components as c', (join) => join.onRef('c.node_id', '=', 'n.id').on('c.binary_name', '=', binary))
       .leftJoin('node_config_state as s', (join) =>
         join.onRef('s.node_id', '=', 'n.id').on('s.binary_name', '=', binary),
@@ -133,15 +213,8 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
         sql<boolean>`n.id in (select node_id from node_holds where coalesce(expires_at > ${now}, true)
           and (kind = 'hold' or (binary_name = ${binary} and version <> ${rollout.target_version})))`.as('held'),
       )
-      .where('n.chain_profile_id', '=', rollout.chain_profile_id)
-      .where('n.removed_at', 'is', null)
-      .where('n.state', 'not in', ['terminating', 'terminated'])
       // A node that has reported no component yet may well run this one.
       .where(sql<boolean>`(c.node_id is not null or not exists (select 1 from node_components where node_id = n.id))`)
-      // A node that syncs from genesis months later does not bring the fork back.
-      .$if(endedAt !== null, (select) => select.where('n.created_at', '<=', endedAt ?? now))
-      .orderBy('n.voting_power', (order) => order.desc().nullsLast())
-      .orderBy('n.name')
   );
 }
 

@@ -22,7 +22,7 @@ it('counts every node of the chain that needs the upgrade, and no other', async 
   const add = (name: string, row = {}) => insertNode(db, { name, chain_profile_id: 'all', height: 880, ...row });
   await add('all-removed', { removed_at: new Date(), state: 'terminated' });
   await add('elsewhere', { chain_profile_id: 'another' });
-  const relayer = await add('all-relayer');
+  const relayer = await add('all-relayer', { height: null });
   await db.updateTable('node_components').set({ binary_name: 'hermes' }).where('node_id', '=', relayer).execute();
   expect((await read(rolloutId)).fork?.readiness).toMatchObject({ all_ready: true, ready: 2, total: 2 });
 

@@ -24,6 +24,7 @@ import { loadBudgets } from '../../policies/load-budgets.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
 import { loadQuorum } from '../../policies/load-quorum.ts';
 import { loadTrust } from '../release/release-trust.ts';
+import { isBesideOwner } from '../store/chain-owner.ts';
 import { followersOf } from '../store/rollout-row.ts';
 import { loadCurrentBatch } from './load-current-batch.ts';
 import { withForkPositions } from './load-fork-positions.ts';
@@ -85,6 +86,7 @@ export async function loadRolloutSnapshot(
   const own = {
     rollout: {
       ...rolloutFacts(rollout),
+      ...(rollout.yielded && { besideOwner: await isBesideOwner(db, rolloutId) }),
       groupFailurePolicy: rollout.failure_policy,
       ...strictestOf(rollout, followers),
     },

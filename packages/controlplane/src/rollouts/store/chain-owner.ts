@@ -1,4 +1,5 @@
 import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
+import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import { RolloutActiveError } from './rollout-errors.ts';
@@ -16,6 +17,22 @@ export async function ownerOf(db: Db, chainProfileId: string): Promise<ChainOwne
     .where('chain_profile_id', '=', chainProfileId)
     .executeTakeFirst();
   return row ?? null;
+}
+
+/**
+ * Whether a rollout has yielded only to another client's rollout for the same fork, and not also to a later release of
+ * its own client. The two have no node in common.
+ */
+export async function isBesideOwner(db: Db, rolloutId: string): Promise<boolean> {
+  const { rows } = await sql`
+    select from rollouts own
+      join active_chains a using (chain_profile_id)
+      join rollouts owner on owner.id = a.owner_id
+     where own.id = ${rolloutId} and owner.binary_name <> own.binary_name and owner.start_at_height = own.start_at_height
+       and not exists (select from rollouts later
+                        where later.chain_profile_id = own.chain_profile_id and later.binary_name = own.binary_name
+                          and later.yielded and later.created_at > own.created_at)`.execute(db);
+  return rows.length > 0;
 }
 
 /**

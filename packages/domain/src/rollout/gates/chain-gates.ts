@@ -3,6 +3,7 @@ import { isOverridden, type OverridableRule } from '../../policy/rule-override.t
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { renderDuration } from '../../time/duration-text.ts';
 import { isoTime } from '../../time/iso-time.ts';
+import { isHaltedForFork } from '../snapshot/availability.ts';
 import { type DecisionContext, isForced } from '../snapshot/decision-context.ts';
 import { STRATEGIES } from '../strategy/strategies.ts';
 import { OPEN, type StartGate, wait } from './start-gate.ts';
@@ -30,11 +31,15 @@ export const chainHalted: StartGate = ({ purpose }, context) => {
 const RECHECK_MS = 5_000;
 
 /**
- * One rollout at a time changes the nodes of a chain. One that has yielded the chain starts nothing, and a replacement
- * leaves a node alone while its agent would swap to the earlier release.
+ * One rollout at a time stops the nodes of a chain. One that has yielded the chain starts nothing, unless it has yielded
+ * to another client and the fork has stopped the node already: the chain may need the nodes of both to continue. A
+ * replacement leaves a node alone while its agent would swap to the earlier release.
  */
-export const chainYielded: StartGate = ({ row }, { snapshot, now }) => {
-  if (snapshot.rollout.yielded) return wait({ reason: reason('chain_yielded') });
+export const chainYielded: StartGate = ({ row, purpose }, { snapshot, now }) => {
+  const { yielded, besideOwner } = snapshot.rollout;
+  const isAtFork = (): boolean => row.stageState === 'activated' || isHaltedForFork(row.nodeId, snapshot);
+  if (yielded && !(besideOwner && purpose !== 'rollback' && isAtFork()))
+    return wait({ reason: reason('chain_yielded'), until: now + RECHECK_MS });
   const node = snapshot.fleet.get(row.nodeId);
   if (node?.armedWith === undefined || row.stageState === 'activated') return OPEN;
   const why = reason('armed_with_earlier_release', { node: node.name, version: node.armedWith });

@@ -147,6 +147,8 @@ export interface RolloutFacts {
   readonly stage?: boolean;
   /** Another rollout has its chain for now. */
   readonly yielded?: boolean;
+  /** That rollout takes the nodes of another client through the same fork. */
+  readonly besideOwner?: boolean;
   /** False until `ResolveRolloutTargets` has written the nodes' batches. */
   readonly targetsResolved: boolean;
   /** The failure policy of the rollout's group; null or omitted if it is not in a group. */
