@@ -33,11 +33,8 @@ export async function startAndWatch(start: Start, wanted: string | null): Promis
   const signal = AbortSignal.any([start.signal, timeoutSignal(budgets.startMs)]);
   for (;;) {
     const { stableMs, toleratedRestarts } = budgets;
-    const isWrapped = await seesWrapper(
-      runtime,
-      runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: true }),
-    );
-    const status = await watchNode(start, wanted, isWrapped);
+    const starting = runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: true });
+    const status = await watchNode(start, wanted, starting);
     if (status.activating && signal.aborted) return 'activating';
     if (status.state === 'running') return 'running';
     if (budgets.toleratedRestarts === 0 || signal.aborted)
@@ -45,25 +42,22 @@ export async function startAndWatch(start: Start, wanted: string | null): Promis
   }
 }
 
-/** Whether the service ran without its node during the start. The runtime's stable time was then partly a script's. */
-async function seesWrapper(runtime: Start['runtime'], starting: Promise<unknown>): Promise<boolean> {
-  const started = starting.then(() => true);
-  let isWrapped = false;
-  while (runtime.runtimeType !== 'docker' && !(await Promise.race([started, sleep(2 * POLL_MS, false)]))) {
-    const status = await runtime.status().catch(() => null); // the start reports what is wrong
-    isWrapped = status?.state === 'running' && status.runningChecksum === null;
-    if (status?.state === 'running') break;
-  }
-  await started;
-  return isWrapped;
-}
-
-/** @returns the status in which the node is stable, or in which the service has left `running` */
-async function watchNode(start: Start, wanted: string | null, isWrapped: boolean): Promise<RuntimeStatus> {
+/**
+ * Watches from the request to start on, but judges only once the runtime has finished its own watch.
+ * @returns the status in which the node is stable, or in which the service has left `running`
+ */
+async function watchNode(start: Start, wanted: string | null, starting: Promise<unknown>): Promise<RuntimeStatus> {
   const { runtime, budgets, before, signal, onProgress } = start;
   let first: RuntimeStatus | undefined;
   const upMs = nodeUptime();
+  const started = starting.then(() => true);
   for (;;) {
+    if (!(await Promise.race([started, sleep(2 * POLL_MS, false)]))) {
+      // A container's main process is its node. If a status fails now, the start reports what is wrong.
+      const early = runtime.runtimeType === 'docker' ? null : await runtime.status().catch(() => null);
+      if (early?.state === 'running') await upMs(early).catch(() => 0);
+      continue;
+    }
     const status = await runtime.status();
     const willRestart = status.state === 'stopping' && budgets.toleratedRestarts > 0;
     if (status.state !== 'running' && !willRestart) return status;
@@ -75,11 +69,8 @@ async function watchNode(start: Start, wanted: string | null, isWrapped: boolean
         `the node exited and was restarted (tolerated_restarts is ${budgets.toleratedRestarts})`,
       );
     }
-    if (
-      !willRestart &&
-      runningChecksum !== null &&
-      (await upMs(status, status === first && !isWrapped)) >= budgets.stableMs
-    ) {
+    const ranMs = await upMs(status);
+    if (!willRestart && runningChecksum !== null && ranMs >= budgets.stableMs) {
       if (wanted === null || runningChecksum === wanted) return status;
       // An unknown binary gets the whole time: it may be a launcher that has the node's name.
       const isKnown = [before.runningChecksum, before.installedChecksum].includes(runningChecksum);
@@ -92,16 +83,15 @@ async function watchNode(start: Start, wanted: string | null, isWrapped: boolean
 }
 
 /**
- * Measures how long the node has run. A main process that is the node at the first status was watched by the runtime's
+ * Measures how long the node has run. A main process that is the node when it is first seen is watched by the runtime's
  * start. One that becomes the node later, by `exec`, is older than the node, so its time counts from when it is seen.
  */
-function nodeUptime(): (status: RuntimeStatus, isFirst: boolean) => Promise<number> {
+function nodeUptime(): (status: RuntimeStatus) => Promise<number> {
   let seen = { node: '', sinceMs: 0 };
-  return async ({ nodeProcess, mainPid, runningChecksum }, isFirst) => {
-    if (nodeProcess && nodeProcess.pid !== mainPid) return ageMs(nodeProcess);
+  return async ({ nodeProcess, mainPid, runningChecksum }) => {
     const node = `${mainPid} ${runningChecksum}`;
-    if (node !== seen.node) seen = { node, sinceMs: isFirst ? Number.NEGATIVE_INFINITY : performance.now() };
-    return performance.now() - seen.sinceMs;
+    if (node !== seen.node) seen = { node, sinceMs: seen.node === '' ? Number.NEGATIVE_INFINITY : performance.now() };
+    return nodeProcess && nodeProcess.pid !== mainPid ? ageMs(nodeProcess) : performance.now() - seen.sinceMs;
   };
 }
 
