@@ -6,6 +6,7 @@ import { isEndedRollout } from '../../state/rollout-status.ts';
 import { purposeOf } from '../gates/start-gate.ts';
 import { selectStarts } from '../gates/start-gates.ts';
 import { decisionContext, isOffered, nextAttempt, wantsAttempt } from '../snapshot/decision-context.ts';
+import { freeSlots } from '../snapshot/drain.ts';
 import { OFFER_AGAIN_AFTER_MS, type RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { RolloutFacts, RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { STRATEGIES } from '../strategy/strategies.ts';
@@ -56,8 +57,7 @@ export function evaluateAttemptStart({ rollout, controls, row, attempt, now }: A
 /** The ids of those rows that the gates still allow at the moment of their start, when offers hold no slot. */
 export function selectAtStart(snapshot: RolloutSnapshot, rows: readonly RolloutNodeFacts[], now: number): string[] {
   const context = { ...decisionContext(snapshot, now), offered: [] };
-  const { direction, batchSize } = snapshot.rollout;
-  const most = direction === 'rollback' ? batchSize - context.inFlight.length : rows.length;
+  const most = snapshot.rollout.direction === 'rollback' ? freeSlots(context) : rows.length;
   const candidates = rows.map((row) => ({ row, purpose: purposeOf(row) }));
   return selectStarts(candidates, context, [], most).chosen.map(({ nodeId }) => nodeId);
 }

@@ -2,7 +2,7 @@ import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { StartCandidate } from '../gates/start-gate.ts';
 import { type GateSelection, selectStarts } from '../gates/start-gates.ts';
 import { type DecisionContext, isOffered, wantsAttempt } from '../snapshot/decision-context.ts';
-import { drain, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
+import { drain, freeSlots, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 import { activePause } from './active-pause.ts';
@@ -49,15 +49,14 @@ function selectBatch(context: DecisionContext, rows: readonly RolloutNodeFacts[]
   const wanted = rows.filter((row) => wantsRollback(row) && !isOffered(row, now));
   // An expired offer belongs to the current batch. A new batch starts only when nothing is in progress.
   const lapsed = wanted.filter((row) => row.offeredAt !== null);
-  const room = snapshot.rollout.batchSize - underwayCount(context);
-  const pool = underwayCount(context) > 0 ? lapsed.slice(0, Math.max(room, 0)) : wanted;
+  const pool = underwayCount(context) > 0 ? lapsed : wanted;
   // Offline nodes come last, which gives them the most time to return.
   const offline = ({ nodeId }: RolloutNodeFacts) => Number(!snapshot.fleet.get(nodeId)?.online);
   const candidates = pool
     .toSorted((a, b) => offline(a) - offline(b) || rollbackOrder(a, b))
     .map((row): StartCandidate => ({ row, purpose: 'rollback' }));
   const selection = selectStarts(candidates, context);
-  return { ...selection, chosen: selection.chosen.slice(0, snapshot.rollout.batchSize) };
+  return { ...selection, chosen: selection.chosen.slice(0, freeSlots(context)) };
 }
 
 /** A failed node can be retried before the others follow, unless an operator has paused the rollback. */

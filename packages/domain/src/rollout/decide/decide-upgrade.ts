@@ -11,7 +11,7 @@ import {
   isSettled,
   wantsAttempt,
 } from '../snapshot/decision-context.ts';
-import { drain, earliest, underwayCount, underwayReasons } from '../snapshot/drain.ts';
+import { drain, earliest, freeSlots, underwayCount, underwayReasons } from '../snapshot/drain.ts';
 import type { NodeToRun, RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { type BatchVerdict, GO } from '../strategy/rollout-strategy.ts';
@@ -166,9 +166,8 @@ function selectOfBatch(
   if (verdict.kind === 'wait') return { ...NOTHING, waiting: verdict.reasons, until: verdict.until };
   // Nodes that were skipped at the start share the index -1 however many they are.
   const isUnbounded = batch < 0 && !strategy.inOneBatch;
-  const room = rollout.batchSize - context.inFlight.length - context.offered.length;
   const candidates = rows.map((row) => ({ row, purpose: purposeOf(row) }));
-  return selectStarts(candidates, context, before, isUnbounded ? before.length + room : undefined);
+  return selectStarts(candidates, context, before, isUnbounded ? before.length + freeSlots(context) : undefined);
 }
 
 /** A skipped node has never run, so its retry respects the order and size of batches, and the canaries. */
@@ -202,6 +201,5 @@ export function selectRetries(context: DecisionContext): GateSelection {
   const selection = selectSkipped(context, skipped, selectStarts(failed, context));
   if (rollout.direction === 'upgrade') return selection;
   // A node whose rollback failed may well be serving, so these retries must not take all of them down together.
-  const room = Math.max(0, rollout.batchSize - underwayCount(context));
-  return { ...selection, chosen: selection.chosen.slice(0, room) };
+  return { ...selection, chosen: selection.chosen.slice(0, freeSlots(context)) };
 }

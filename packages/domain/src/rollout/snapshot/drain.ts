@@ -9,6 +9,11 @@ export function underwayCount({ inFlight, offered }: DecisionContext): number {
   return inFlight.length + offered.length;
 }
 
+/** How many more nodes fit into a batch beside those that are underway. */
+export function freeSlots(context: DecisionContext): number {
+  return Math.max(0, context.snapshot.rollout.batchSize - underwayCount(context));
+}
+
 function idsOf(rows: readonly RolloutNodeFacts[]): string[] {
   return rows.map((row) => row.nodeId);
 }
