@@ -55,17 +55,14 @@ export function stateText(
   node: Pick<
     NodeView,
     'components' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at' | 'moved_out_at'
-  > &
-    Partial<Pick<NodeView, 'sync_status'>>,
+  >,
 ): string {
   if (node.removed_at) return 'removed';
   if (node.moved_out_at) return 'moving';
   if (node.pending_approval) return 'pending approval';
   const labels = [...new Set(componentProblems(node).map(({ label }) => label))];
   if (node.observe_only) labels.push('read-only');
-  // A node that runs but does not answer has the state `syncing` too.
-  const state =
-    node.display_state === 'syncing' && node.sync_status !== 'syncing' ? 'health unknown' : node.display_state;
+  const state = node.display_state === 'unknown' ? 'health unknown' : node.display_state;
   return labels.length === 0 ? state : `${state} (${labels.join(', ')})`;
 }
 

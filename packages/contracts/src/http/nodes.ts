@@ -138,7 +138,8 @@ export const nodeSchema = z
       .string()
       .describe(
         'A one-word summary: `state` unless that is `healthy`, then any ' +
-          'problem in `application_health`, then any in `sync_status`.',
+          'problem in `application_health`, then any in `sync_status`. It is `unknown` if `state` is `syncing` and ' +
+          '`sync_status` is not, as for a node that does not answer its probes.',
       ),
     application_health: z
       .enum(APPLICATION_HEALTHS)

@@ -1,4 +1,4 @@
-import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/node-health';
+import { HEALTH_CLASSES } from '@hoodcloud/domain/node/node-health';
 import type { AttentionView, ChainSummary, HealthCounts } from './overview.ts';
 
 /** The label of each kind of item that needs an operator. */
@@ -18,7 +18,7 @@ export const ATTENTION_LABELS: Readonly<Record<AttentionView['kind'], string>> =
 /** `21 healthy, 3 upgrading`; empty classes are omitted. */
 export function healthText(health: HealthCounts): string {
   return HEALTH_CLASSES.filter((name) => health[name] > 0)
-    .map((name) => `${health[name].toLocaleString('en')} ${healthClassText(name)}`)
+    .map((name) => `${health[name].toLocaleString('en')} ${name}`)
     .join(', ');
 }
 
@@ -28,9 +28,4 @@ export function componentVersionsText({ binary_name, versions }: ChainSummary['c
     ({ version, nodes }) => `${versions.length > 1 ? `${nodes} × ` : ''}${version ?? 'unknown'}`,
   );
   return `${binary_name} ${each.join(', ')}`;
-}
-
-/** A node that runs but does not answer is counted as `syncing` too. */
-export function healthClassText(name: HealthClass): string {
-  return name === 'syncing' ? 'syncing or unknown' : name;
 }

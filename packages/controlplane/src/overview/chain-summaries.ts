@@ -45,7 +45,7 @@ export function totalHealth(chains: readonly ChainSummary[]): HealthCounts {
 }
 
 function trouble({ halted, nodes, health }: ChainSummary): number {
-  return (halted ? 2 : 0) + (health.degraded + health.down + health.offline) / nodes;
+  return (halted ? 2 : 0) + (health.unknown + health.degraded + health.down + health.offline) / nodes;
 }
 
 async function healthRows(db: Db): Promise<readonly HealthRow[]> {

@@ -8,7 +8,7 @@ import { openIncident } from '../incidents/open-incident.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 
 const AN_HOUR_AGO = new Date(Date.now() - 3_600_000);
-const NO_NODES = { healthy: 0, upgrading: 0, syncing: 0, degraded: 0, down: 0, offline: 0 };
+const NO_NODES = { healthy: 0, upgrading: 0, syncing: 0, unknown: 0, degraded: 0, down: 0, offline: 0 };
 
 let api: ApiFixture;
 let empty: Overview;

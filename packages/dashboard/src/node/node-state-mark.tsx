@@ -15,8 +15,6 @@ export function NodeStateMark({
   const text = stateText(node);
   if (state === 'healthy' && !(online && isCurrent)) return <StatusMark status="unknown" text={`was ${text}`} />;
   const isTroubled =
-    state === 'stalled' ||
-    (state === 'syncing' && node.sync_status !== 'syncing') ||
-    (state === 'healthy' && componentProblems(node).length > 0);
+    state === 'stalled' || state === 'unknown' || (state === 'healthy' && componentProblems(node).length > 0);
   return <StatusMark status={isTroubled ? 'warning' : state} text={text} />;
 }

@@ -1,5 +1,4 @@
 import type { ChainSummary, HealthCounts, RunningView } from '@hoodcloud/contracts/http/overview';
-import { healthClassText } from '@hoodcloud/contracts/http/overview-text';
 import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/node-health';
 import type { BarPart } from '../components/stacked-bar.tsx';
 
@@ -7,6 +6,7 @@ const HEALTH_COLORS: Readonly<Record<HealthClass, string>> = {
   healthy: 'var(--good)',
   upgrading: 'var(--busy)',
   syncing: '#3bc9db',
+  unknown: '#e9c46a',
   degraded: 'var(--warn)',
   down: 'var(--bad)',
   offline: 'var(--quiet)',
@@ -18,7 +18,7 @@ const UNIFORM = 'color-mix(in srgb, #748ffc 40%, var(--surface))';
 
 export function healthParts(health: HealthCounts): BarPart[] {
   return HEALTH_CLASSES.map((name) => ({
-    name: healthClassText(name),
+    name,
     count: health[name],
     color: HEALTH_COLORS[name],
   }));

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '../state/node-state.ts';
-import { displayState, evaluateNodeState, type NodeHealthFacts } from './node-health.ts';
+import { displayState, evaluateNodeState, healthClassOf, type NodeHealthFacts } from './node-health.ts';
 
 const facts: NodeHealthFacts = {
   state: 'healthy',
@@ -55,8 +55,17 @@ describe('what is shown', () => {
     expect(displayState('healthy', 'ok', 'synced')).toEqual({ text: 'healthy', from: 'state' });
   });
 
-  test('any state but healthy is shown as it is', () => {
-    for (const state of NODE_STATES.filter((name) => name !== 'healthy')) {
+  test('a node is shown and counted as syncing only if it says so', () => {
+    const facts = { online: true, state: 'syncing', applicationHealth: 'unknown' } as const;
+    for (const syncStatus of SYNC_STATUSES) {
+      const expected = syncStatus === 'syncing' ? 'syncing' : 'unknown';
+      expect(displayState('syncing', 'unknown', syncStatus).text).toBe(expected);
+      expect(healthClassOf({ ...facts, syncStatus })).toBe(expected);
+    }
+  });
+
+  test('any other state but healthy is shown as it is', () => {
+    for (const state of NODE_STATES.filter((name) => name !== 'healthy' && name !== 'syncing')) {
       for (const application of APPLICATION_HEALTHS) {
         for (const sync of SYNC_STATUSES) expect(displayState(state, application, sync).text).toBe(state);
       }

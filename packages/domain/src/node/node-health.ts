@@ -75,6 +75,8 @@ export function displayState(
   applicationHealth: ApplicationHealth,
   syncStatus: SyncStatus,
 ): DisplayState {
+  // The specification has no state for a node that runs but does not answer, so `syncing` holds those too.
+  if (state === 'syncing' && syncStatus !== 'syncing') return { text: 'unknown', from: 'sync_status' };
   if (state !== 'healthy') return { text: state, from: 'state' };
   if (applicationHealth === 'critical' || applicationHealth === 'degraded') {
     return { text: applicationHealth, from: 'application_health' };
@@ -84,7 +86,7 @@ export function displayState(
 }
 
 /** The classes by which a fleet's health is counted, from best to worst. Every node is in exactly one. */
-export const HEALTH_CLASSES = ['healthy', 'upgrading', 'syncing', 'degraded', 'down', 'offline'] as const;
+export const HEALTH_CLASSES = ['healthy', 'upgrading', 'syncing', 'unknown', 'degraded', 'down', 'offline'] as const;
 export type HealthClass = (typeof HEALTH_CLASSES)[number];
 
 export interface HealthFacts {
@@ -97,8 +99,9 @@ export interface HealthFacts {
 const CLASS_OF: Readonly<Record<string, HealthClass>> = {
   healthy: 'healthy',
   maintenance: 'upgrading',
-  provisioning: 'syncing',
+  provisioning: 'unknown',
   syncing: 'syncing',
+  unknown: 'unknown',
   degraded: 'degraded',
   stalled: 'degraded',
 };
