@@ -4,7 +4,6 @@ import type { PutManifestInput } from '@hoodcloud/contracts/http/stored-manifest
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { knownForkText } from '@hoodcloud/domain/fork/known-fork';
 import { ANY_NODE_TYPE, VALIDATOR } from '@hoodcloud/domain/node/node-types';
-import { bareVersion } from '@hoodcloud/domain/release/import/version-text';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { ApiClient } from '../api/api-client.ts';
 import { ApiError } from '../api/problem.ts';
@@ -86,7 +85,7 @@ async function matchingManifests({ api, target, version }: Upgrade): Promise<Man
   const ofVersion = items.filter(({ upgrade, upgrade_id }) =>
     // One that cannot be read may still be meant for this version, with hooks or a fork that must not be lost.
     upgrade === null
-      ? bareVersion(upgrade_id) === bareVersion(version) || upgrade_id === upgradeIdOf(target, version)
+      ? isSameRelease(target, upgrade_id, version) || upgrade_id === upgradeIdOf(target, version)
       : upgrade.binary_name === target.binary && isSameRelease(target, upgrade.target_version, version),
   );
   const ofType = (type: string): ManifestView[] => ofVersion.filter(({ upgrade }) => upgrade?.node_type === type);
@@ -106,7 +105,7 @@ async function adoptedDraft(upgrade: Upgrade): Promise<ManifestView | undefined>
   const canLookUp = (github ?? base_url) !== undefined && target.settings.unsigned_manifests === 'allow';
   if (!fork?.upcoming.draft?.usable || describesRelease(flags) || flags.replace || canLookUp) return undefined;
   const { id, revision, version } = fork.upcoming;
-  if (bareVersion(version ?? '') !== bareVersion(upgrade.version)) return undefined;
+  if (!isSameRelease(target, version ?? '', upgrade.version)) return undefined;
   await api.post(PATHS.upcomingControl(id, 'adopt'), { revision, reason: flags.reason });
   return usableManifest(upgrade, await matchingManifests(upgrade));
 }

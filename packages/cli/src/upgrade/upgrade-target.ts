@@ -6,7 +6,7 @@ import type { ReleaseSettingsView } from '@hoodcloud/contracts/http/stored-manif
 import { inUpgradeOrder } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { ArtifactTaker } from '@hoodcloud/domain/release/artifact-kind';
-import { versionKey } from '@hoodcloud/domain/release/find/version-scheme';
+import { isSameVersion } from '@hoodcloud/domain/release/find/version-scheme';
 import type { ApiClient } from '../api/api-client.ts';
 import { allPages } from '../api/api-client.ts';
 import { resolveNodeId } from '../api/resolve-id.ts';
@@ -161,5 +161,5 @@ export function typesBehind(target: UpgradeTarget, version: string): string[] {
 
 /** Whether two versions are spellings of one release of the target's client. */
 export function isSameRelease({ settings }: UpgradeTarget, one: string, other: string): boolean {
-  return versionKey(one, settings.releases.versions) === versionKey(other, settings.releases.versions);
+  return isSameVersion(one, other, settings.releases.versions);
 }

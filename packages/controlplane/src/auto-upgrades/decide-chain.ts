@@ -52,16 +52,17 @@ export async function decideChain(
     if (covering.length === 0) continue;
     const isRelease = upgrade.height === null;
     const before = covering.flatMap(({ spec }) => spec.releases?.after.map((first) => first.chain) ?? []);
+    const scheme = await files.chains.versionScheme(chain, upgrade.binary_name);
     const facts: AutomaticFacts = {
       ...shared,
       ...(owner && (await mayArmBeside(db, upgrade)) && { chainOwner: null }),
       ...announcedFacts(upgrade, announcements),
       verifiesSignatures: signaturesOf(runtime, upgrade.binary_name).required,
-      scheme: await files.chains.versionScheme(chain, upgrade.binary_name),
+      scheme,
       nodeTypes: await nodeTypesOf(fleet, files, upgrade),
       rollouts: await loadEarlierRollouts(db, upgrade),
       forkSigns: isRelease ? await loadForkSigns(db, upgrade, announcements) : [],
-      precedents: await loadPrecedents(db, upgrade, isRelease ? before : []),
+      precedents: await loadPrecedents(db, upgrade, isRelease ? before : [], scheme),
     };
     const decision = decideAutomatic(covering, await withoutOutdatedRelease(db, files, upgrade, facts), now.getTime());
     if (decision !== null) decided.push({ upgrade, decision });
@@ -125,7 +126,7 @@ function nodeTypesOf(
 }
 
 async function ownManifest(
-  { manifests }: ChainReaders,
+  { chains, manifests }: ChainReaders,
   upgrade: UpcomingUpgradeView,
   nodeType: string,
 ): Promise<OwnManifest | null> {
@@ -134,10 +135,11 @@ async function ownManifest(
       .filter(({ node_type, adopted }) => node_type === nodeType && !adopted)
       .map(({ upgrade_id }) => manifests.get(upgrade.chain_profile_id, upgrade_id)),
   );
+  const scheme = await chains.versionScheme(upgrade.chain_profile_id, upgrade.binary_name);
   // A fix is a later version. Of two manifests for one version, the one that names the type is the more specific.
   const [chosen] = written.sort(
     ({ manifest: one }, { manifest: other }) =>
-      (compareVersions(other.target_version, one.target_version) ?? 0) ||
+      (compareVersions(other.target_version, one.target_version, scheme) ?? 0) ||
       Number(other.node_type === nodeType) - Number(one.node_type === nodeType),
   );
   if (chosen === undefined) return null;

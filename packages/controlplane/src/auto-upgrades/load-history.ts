@@ -3,7 +3,7 @@ import type { EarlierRollout, ForkSign, Precedent } from '@hoodcloud/domain/auto
 import { forkWarningIn } from '@hoodcloud/domain/automatic/fork-signs';
 import { isSameHeight } from '@hoodcloud/domain/fork/fork-position';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
-import { isSameVersion } from '@hoodcloud/domain/upcoming/claims';
+import { isSameVersion, type VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
 import { sql } from 'kysely';
 import { policyAuthorOf } from '../auth/same-person.ts';
@@ -78,6 +78,7 @@ export async function loadPrecedents(
   db: Db,
   { binary_name: component, version }: UpcomingUpgradeView,
   chains: readonly string[],
+  scheme: VersionScheme | undefined,
 ): Promise<Map<string, Precedent>> {
   if (chains.length === 0) return new Map();
   const { rows } = await sql<PrecedentRow>`
@@ -94,7 +95,7 @@ export async function loadPrecedents(
      order by r.chain_profile_id, r.target_version, r.node_type, r.node_types, r.created_at desc`.execute(db);
   return new Map(
     chains.map((chain) => {
-      const own = rows.filter((row) => row.chain === chain && isSameVersion(row.version, version));
+      const own = rows.filter((row) => row.chain === chain && isSameVersion(row.version, version, scheme));
       const ends = own.flatMap(({ completedAt }) => completedAt?.getTime() ?? []);
       const completedAt = ends.length > 0 && ends.length === own.length ? Math.max(...ends) : null;
       return [chain, { completedAt, troubled: own.some(({ troubled }) => troubled) }];

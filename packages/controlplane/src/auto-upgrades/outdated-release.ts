@@ -25,7 +25,7 @@ export async function withoutOutdatedRelease(
   const ids = facts.rollouts.map(({ id }) => id);
   const rows = await db.selectFrom('rollouts').selectAll().where('id', 'in', ids).execute();
   const nodeTypes = facts.nodeTypes.filter(({ nodeType }) => hasNodeType(armed.nodeTypes, nodeType));
-  const own = nextRollout(nodeTypes, true)?.manifest;
+  const own = nextRollout(nodeTypes, true, facts.scheme)?.manifest;
   const hash = own && (await manifests.get(facts.chain, own.upgradeId)).contentHash;
   const armedRow = rows.find(({ id }) => id === armed.id);
   const isNew = hash

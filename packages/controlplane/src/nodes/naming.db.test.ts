@@ -14,6 +14,7 @@ const profile = parseProfile(
 node_types: [validator]
 binaries:
   - name: cometbft
+    releases: { versions: { prefixes: [mainnet] } }
     known_versions: [{ version: v1.0.0, checksum: "${OLD}", url: "https://example.org/v1" }]
 health: { healthy_expression: metrics.up == 1, synced_expression: metrics.up == 1 }
 `,
@@ -33,7 +34,7 @@ target_checksum: ${NEW}
   'v2',
 );
 const sources: VersionSources = {
-  chains: { profile: async () => profile },
+  chains: { profile: async () => profile, versionScheme: async () => profile.profile.binaries[0]?.releases?.versions },
   manifests: { list: async () => [{ manifest, contentHash: checksumOf('c'), file: 'v2.yaml', signedBy: null }] },
 };
 
@@ -90,6 +91,8 @@ describe('nameRunningComponent', () => {
   it.each([
     ['v1.9.0', 'v1.9.0'],
     ['2.0.0', 'v2.0.0'],
+    ['mainnet-v1.9.0', 'mainnet-v1.9.0'],
+    ['mainnet-v2.0.0', 'v2.0.0'],
   ])('lets a manifest respell a discovered version, but not replace it: %s', async (version, shown) => {
     await nameByDiscovery(database.db, { nodeId, binaryName: 'cometbft', version, checksum: NEW }, 'system:test');
     expect(await name(NEW)).toBe(shown);

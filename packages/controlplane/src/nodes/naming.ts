@@ -10,7 +10,7 @@ import type { ManifestReader } from '../manifests/manifest-reader.ts';
 
 /** The sources that map checksums to versions. */
 export interface VersionSources {
-  readonly chains: Pick<ChainFiles, 'profile'>;
+  readonly chains: Pick<ChainFiles, 'profile' | 'versionScheme'>;
   readonly manifests: Pick<ManifestReader, 'list'>;
 }
 
@@ -53,8 +53,10 @@ export async function nameRunningComponent(
   const named = await findVersion(db, sources, known.chain_profile_id, component);
   if (!named && unchanged) return known.binary_version;
   // What the binary says of itself outweighs a manifest, which may name the wrong file.
-  if (unchanged && named?.source === 'manifest' && compareVersions(known.binary_version ?? '', named.version))
-    return known.binary_version;
+  if (unchanged && named?.source === 'manifest') {
+    const scheme = await schemeOf(sources, known.chain_profile_id, component.binaryName);
+    if (compareVersions(known.binary_version ?? '', named.version, scheme)) return known.binary_version;
+  }
   await storeVersion(db, component, named);
   if (named) await appendNamed(db, component, named.version, named.source, 'system:naming');
   return named?.version ?? null;
@@ -164,6 +166,13 @@ async function fromProfile(
     if (error instanceof FileFormatError || error instanceof ConfigFileNotFoundError) return null;
     throw error;
   }
+}
+
+function schemeOf({ chains }: VersionSources, chainProfileId: string, binaryName: string) {
+  return chains.versionScheme(chainProfileId, binaryName).catch((error: unknown) => {
+    if (error instanceof FileFormatError) return undefined; // as for its known versions
+    throw error;
+  });
 }
 
 async function fromManifests(

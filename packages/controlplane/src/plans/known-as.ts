@@ -1,7 +1,6 @@
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import type { ChainFiles } from '../manifests/chain-files.ts';
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import { countHostEdits } from '../rollouts/release/release-spec.ts';
 import type { WrittenArtifacts } from '../rollouts/release/target-artifacts.ts';
@@ -16,8 +15,7 @@ const RECENT_ROLLOUTS = 20;
  */
 export async function knownAs(
   db: Db,
-  chains: Pick<ChainFiles, 'versionScheme'>,
-  { request, upgrade, configChanges }: PreparedRollout['draft'],
+  { request, upgrade, configChanges, scheme }: PreparedRollout['draft'],
   nodeIds: readonly string[],
 ): Promise<string[]> {
   const { binary_name: binary, target_version: target } = upgrade;
@@ -49,7 +47,6 @@ export async function knownAs(
   const keepsFile = rows.some(({ isKept }) => isKept) && !rows.some(({ wasLeft }) => wasLeft);
   if (keepsFile && configChanges.length + countHostEdits(upgrade) > 0) return [];
   const versions = rows.flatMap(({ version }) => version ?? []);
-  const scheme = await chains.versionScheme(request.chain_profile_id, binary);
   // Names that cannot be compared, such as a tag and a version number, may mean one release.
   return versions.every((version) => compareVersions(version, target, scheme)) ? versions : [];
 }

@@ -78,7 +78,7 @@ export async function planView(
   ]);
   const running = sourcesOf(eligible).flatMap(({ version }) => version ?? []);
   const downgrades = await findDowngrades(db, sources.files, { ...request, ...upgrade }, running);
-  const otherNames = await knownAs(db, sources.files.chains, draft, [...own.keys()]);
+  const otherNames = await knownAs(db, draft, [...own.keys()]);
   const view = {
     chain_profile_id: request.chain_profile_id,
     binary_name: upgrade.binary_name,

@@ -31,6 +31,6 @@ export async function unreadyFork(
   const now = new Date();
   const rollout = await db.selectFrom('rollouts').selectAll().where('id', '=', newest.id).executeTakeFirst();
   const snapshot = await loadRolloutSnapshot(db, newest.id, chains, now, DECISION);
-  const fork = rollout && snapshot && (await findForkProgress(db, rollout, snapshot, now));
+  const fork = rollout && snapshot && (await findForkProgress(db, chains, rollout, snapshot, now));
   return fork && !fork.readiness.all_ready ? fork : null;
 }

@@ -47,7 +47,7 @@ function decideFor<Policy extends AutomaticPolicy>(
   if (typeof holdOf === 'string') return hold(reason('automatic_not_covered', { what: holdOf }));
   const stopped = stoppedRollout(facts);
   if (stopped) return hold(reason('automatic_has_rollout', { rollout: stopped.id, status: stopped.status }));
-  const nodes = nextRollout(remainingTypes(policy, facts), facts.height !== null);
+  const nodes = nextRollout(remainingTypes(policy, facts), facts.height !== null, facts.scheme);
   if (nodes === null) return hold(outcome(facts.rollouts.at(-1)));
   const why = holdOf(nodes);
   return why === null ? { kind: 'start', policy, nodes } : hold(why);

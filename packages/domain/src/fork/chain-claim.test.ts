@@ -71,3 +71,8 @@ it('never accepts a patch that has to give the chain back at once, and none keep
   );
   fc.assert(property, { seed: 1 });
 });
+
+it("takes no spelling of the fork's version for a patch", () => {
+  const patch = { ...PATCH, version: 'mainnet-v19.0.1', scheme: { prefixes: ['mainnet'] } };
+  expect(decideClaim(patch, [ARMED], ahead(90_000)).kind).toBe('refused');
+});

@@ -1,11 +1,13 @@
 import type { ChainFacts } from '../health/chain-height.ts';
 import { compareBaseVersions } from '../release/find/compare-versions.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import { type Fork, forkText } from './fork.ts';
 
 /** A rollout that has a chain, or wants it. */
 export interface Claimant {
   readonly binary: string;
   readonly version: string;
+  readonly scheme?: VersionScheme | undefined;
   /** Of its downloads, sorted. */
   readonly checksums: readonly string[];
   readonly manifestHash: string | null;
@@ -99,7 +101,7 @@ function whyNoPatch(patch: Claimant, armed: ArmedRollout, chain: ChainPace): str
 function isOfFork(patch: Claimant, armed: ArmedRollout): boolean {
   if (patch.checksums.some((checksum) => armed.checksums.includes(checksum))) return true;
   const final = patch.version.replace(/[-.]?(?:alpha|beta|rc).*$/i, '');
-  return (compareBaseVersions(final, armed.version) ?? -1) >= 0;
+  return (compareBaseVersions(final, armed.version, patch.scheme) ?? -1) >= 0;
 }
 
 /**

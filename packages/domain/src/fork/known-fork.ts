@@ -1,6 +1,6 @@
 import { bareSha256 } from '../release/checksum.ts';
 import { compareBaseVersions, compareVersions, isSameMinor, versionStep } from '../release/find/compare-versions.ts';
-import type { VersionScheme } from '../release/find/version-scheme.ts';
+import { reportedVersion, type VersionScheme } from '../release/find/version-scheme.ts';
 import { bareVersion } from '../release/import/version-text.ts';
 import { type ForkPosition, hasHalted, UNREPORTED_BLOCKS } from './fork-position.ts';
 
@@ -95,9 +95,10 @@ function isSame(one: string, other: string, scheme: VersionScheme | undefined): 
 
 /** Most plans are named after their release, as `v20` on a chain that runs v19. Some only count the upgrades. */
 export function hasNamedRelease(fork: KnownFork, running: readonly (string | null)[]): boolean {
-  const majorOf = (version: string | null): number => Number.parseInt(bareVersion(version ?? ''), 10);
+  const majorOf = (version: string | null): number =>
+    Number.parseInt(bareVersion(reportedVersion(version ?? '', fork.scheme)), 10);
   const isNext = (one: string | null): boolean =>
-    (compareVersions(fork.plan ?? '', one ?? '') ?? 0) > 0 && majorOf(fork.plan) - majorOf(one) <= 1;
+    (compareVersions(fork.plan ?? '', one ?? '', fork.scheme) ?? 0) > 0 && majorOf(fork.plan) - majorOf(one) <= 1;
   return fork.versions.length + fork.checksums.length > 0 || running.some(isNext);
 }
 

@@ -2,6 +2,7 @@ import { type Reason, reason } from '../reasons/reasons.ts';
 import { type ArtifactKind, keyFor } from '../release/artifact-kind.ts';
 import { bareSha256 } from '../release/checksum.ts';
 import { type SourceRule, sourceRefusal } from '../release/find/upgrade-path.ts';
+import type { VersionScheme } from '../release/find/version-scheme.ts';
 import type { NodePresence, NodeState } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { missingFeatures } from './agent-capability.ts';
@@ -70,6 +71,7 @@ export interface RolloutTargetFacts {
   readonly nodeTypes: NodeTypes;
   readonly binaryName: string;
   readonly targetVersion: string;
+  readonly scheme?: VersionScheme | undefined;
   /** The time of the evaluation, in epoch milliseconds. */
   readonly now: number;
   /** The runtime that the chain's files specify for the component; null when they specify none. */
@@ -139,7 +141,7 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
     return reason('no_artifact_for_platform', { platform: node.platform ?? 'an unknown platform', known });
   }
   if (isAtTarget(component, target)) return reason('already_at_target');
-  const pinned = pinnedReason(node.pin, target.targetVersion, target.now);
+  const pinned = pinnedReason(node.pin, target.targetVersion, target.now, target.scheme);
   if (pinned) return pinned;
   const features = missingFeatures(target.capabilities ?? [], node.capabilities ?? []);
   if (features !== null) return reason('agent_outdated', { features });

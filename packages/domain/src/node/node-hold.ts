@@ -1,4 +1,5 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
+import { isSameVersion, type VersionScheme } from '../release/find/version-scheme.ts';
 import { isoTime } from '../time/iso-time.ts';
 
 /** An operator's request that no rollout changes a node for a while. Rollouts wait for it to expire. */
@@ -25,8 +26,14 @@ export function heldReason(node: string, hold: NodeHold | null | undefined, now:
 }
 
 /** Why a rollout to this version skips the node; null when no active pin prevents it. */
-export function pinnedReason(pin: NodePin | null | undefined, targetVersion: string, now: number): Reason | null {
-  if (!pin || pin.version === targetVersion || (pin.until !== null && now >= pin.until)) return null;
+export function pinnedReason(
+  pin: NodePin | null | undefined,
+  targetVersion: string,
+  now: number,
+  scheme?: VersionScheme,
+): Reason | null {
+  if (!pin || isSameVersion(pin.version, targetVersion, scheme) || (pin.until !== null && now >= pin.until))
+    return null;
   const until = pin.until === null ? 'somebody releases it' : isoTime(pin.until);
   return reason('node_pinned', { version: pin.version, actor: pin.actor, until, why: pin.reason });
 }

@@ -1,6 +1,7 @@
+import { isSameVersion } from '../release/find/version-scheme.ts';
 import type { ReleaseLayout } from '../release/target-artifact.ts';
 import type { AcceptedHash } from './calendar-facts.ts';
-import { type Claim, isSameVersion } from './claims.ts';
+import type { Claim } from './claims.ts';
 import type { DraftFile, UpgradeProblem, UpgradeSource } from './upgrade-announcement.ts';
 
 /** The draft of an upcoming upgrade. */
@@ -38,7 +39,7 @@ export function chooseDraft(claims: readonly Claim[], accepted: readonly Accepte
     .flatMap((claim) => draftOf(claim, claim.version ?? version, accepted) ?? []);
   // A lesser source may complete the draft of the same version, but not put another version in its place.
   const candidates = drafts.filter(
-    (draft) => draft === drafts[0] || isSameVersion(draft.version, drafts[0]?.version ?? null),
+    (draft) => draft === drafts[0] || isSameVersion(draft.version, drafts[0]?.version ?? null, claims[0]?.scheme),
   );
   const chosen = candidates.find(isUsable) ?? candidates[0];
   if (chosen === undefined) return null;

@@ -1,4 +1,5 @@
 import { isSameHeight } from '../fork/fork-position.ts';
+import { isSameVersion, type VersionScheme } from '../release/find/version-scheme.ts';
 import { bareVersion } from '../release/import/version-text.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import type { CalendarFacts, ManifestFacts, RolloutFacts, UpgradeIdentity } from './calendar-facts.ts';
@@ -17,6 +18,7 @@ export interface Claim extends UpgradeIdentity {
   readonly founds: boolean;
   /** The key of the upgrade that it was linked to. */
   readonly linkedKey?: string | undefined;
+  readonly scheme?: VersionScheme | undefined;
   readonly announcement?: RecordedAnnouncement;
   readonly manifest?: ManifestFacts;
   readonly rollout?: RolloutFacts;
@@ -35,7 +37,7 @@ export function claimsOf(facts: CalendarFacts): Claim[] {
     ...announced,
     ...facts.manifests.map(manifestClaim),
     ...facts.rollouts.map((rollout) => rolloutClaim(rollout, facts, refs)),
-  ];
+  ].map((claim) => ({ ...claim, scheme: facts.schemes?.[claim.binary] }));
 }
 
 function announcedClaim(announcement: RecordedAnnouncement, defaultBinary: string): Claim {
@@ -123,10 +125,6 @@ export function isSamePlan(a: string | null, b: string | null): boolean {
   return a !== null && a.toLowerCase() === b?.toLowerCase();
 }
 
-export function isSameVersion(a: string | null, b: string | null): boolean {
-  return a !== null && b !== null && bareVersion(a) === bareVersion(b);
-}
-
 /** Whether a claim names the upgrade's height. */
 export function isAtHeight({ height, origin }: Claim, upgrade: MergedUpgrade): boolean {
   if (height === null || upgrade.height === null) return false;
@@ -163,7 +161,7 @@ function fitOf(claim: Claim, upgrade: MergedUpgrade): number {
   if (isCancelled && (claim.announcement?.dueAt ?? claim.rollout?.startAt ?? null) !== null) return 0;
   const versions = standingClaims(upgrade).flatMap(({ version, founds }) => (founds && version ? [version] : []));
   const names = versions.length > 0 ? versions : [upgrade.plan];
-  return Number(names.some((name) => isSameVersion(name, claim.version)));
+  return Number(names.some((name) => isSameVersion(name, claim.version, claim.scheme)));
 }
 
 function fitByHeight(claim: Claim, upgrade: MergedUpgrade): number {

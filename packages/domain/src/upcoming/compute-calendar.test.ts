@@ -280,3 +280,9 @@ describe('releases and schedules without a fork', () => {
     });
   });
 });
+
+it("lists two spellings of a release once, by the client's version scheme", () => {
+  const announcements = [released('v29.1.0'), released('v29.1')];
+  const schemes = { [factsOf().defaultBinary]: { two_numbers_from: 22 } };
+  expect(computeCalendar(factsOf({ announcements, schemes })).entries).toHaveLength(1);
+});

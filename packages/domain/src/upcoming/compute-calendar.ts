@@ -1,9 +1,10 @@
 import { compareVersions, isSameMinor, versionStep } from '../release/find/compare-versions.ts';
 import type { VersionScheme } from '../release/find/version-scheme.ts';
+import { isSameVersion } from '../release/find/version-scheme.ts';
 import { isEndedRollout } from '../state/rollout-status.ts';
 import { type CalendarFacts, isHeightReached, type StoredEntry } from './calendar-facts.ts';
 import { isUsable } from './choose-draft.ts';
-import { claimsOf, isSameVersion, type MergedUpgrade, mergeClaims, statusOf } from './claims.ts';
+import { claimsOf, type MergedUpgrade, mergeClaims, statusOf } from './claims.ts';
 import { type CalendarEntry, evaluateUpgrade } from './evaluate-upgrade.ts';
 import { type CancelCause, isClosed } from './upcoming-state.ts';
 
@@ -76,7 +77,8 @@ function sharesMember({ members }: StoredEntry, { claims }: MergedUpgrade): bool
 function mayBecome(entry: StoredEntry, upgrade: MergedUpgrade): boolean {
   if (entry.height !== null) return entry.height === upgrade.height;
   return (
-    entry.plan !== null || upgrade.claims.some(({ version, founds }) => founds && isSameVersion(version, entry.version))
+    entry.plan !== null ||
+    upgrade.claims.some(({ version, founds, scheme }) => founds && isSameVersion(version, entry.version, scheme))
   );
 }
 

@@ -2,6 +2,7 @@ import type { ForkPosition } from '@hoodcloud/domain/fork/fork-position';
 import { type ForkNodeFacts, type ForkReading, isBeyondFork } from '@hoodcloud/domain/fork/fork-readiness';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { compareBaseVersions } from '@hoodcloud/domain/release/find/compare-versions';
+import { isSameVersion } from '@hoodcloud/domain/release/find/version-scheme';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
@@ -10,6 +11,7 @@ import { HEARTBEAT_MS, isOnline } from '../../nodes/liveness.ts';
 import { PEERS_OF_PART } from '../../nodes/node-readings.ts';
 import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
 import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
+import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { targetNodeIds } from '../targets/evaluate-targets.ts';
 
@@ -40,17 +42,18 @@ export interface ForkNodeRow extends ForkNodeFacts {
 /** Every node of the rollout's chain that needs an upgrade at its height, whichever client it runs. */
 export async function loadForkNodes(
   db: Db,
+  chains: ChainLimits,
   rollout: RolloutRow,
   fleet: RolloutSnapshot['fleet'],
   now: Date,
 ): Promise<ForkNodeRow[]> {
-  const nodes = await loadNodesOfClient(db, rollout, fleet, now);
+  const nodes = await loadNodesOfClient(db, chains, rollout, fleet, now);
   const strangers = await loadNodesOfOtherClients(db, rollout, now);
   if (strangers.length === 0) return nodes;
   const covered = new Map<string, ForkNodeRow>();
   for (const other of await loadOtherClientsRollouts(db, rollout)) {
     const note = `Its rollout is ${other.id}.`;
-    for (const node of await loadNodesOfClient(db, other, new Map(), now))
+    for (const node of await loadNodesOfClient(db, chains, other, new Map(), now))
       covered.set(node.id, { ...node, detail: node.detail === null ? note : `${node.detail} ${note}` });
   }
   // A node without a height, such as a remote signer, does not follow the chain. One beyond the fork needed nothing.
@@ -108,6 +111,7 @@ async function loadNodesOfOtherClients(db: Db, rollout: RolloutRow, now: Date): 
 /** The nodes that need the rollout's binary, validators first. */
 async function loadNodesOfClient(
   db: Db,
+  chains: ChainLimits,
   rollout: RolloutRow,
   fleet: RolloutSnapshot['fleet'],
   now: Date,
@@ -130,9 +134,10 @@ async function loadNodesOfClient(
   );
   const versions = [...new Set(rows.flatMap(({ version }) => version ?? []))];
   const { target_version: target } = rollout;
+  const scheme = await chains.versionScheme?.(rollout.chain_profile_id, rollout.binary_name);
   const targetVersions = versions.filter((version) => {
-    const order = version === target ? 0 : (compareBaseVersions(version, target) ?? -1);
-    if (rivals.some(({ target_version }) => target_version === version)) return true;
+    const order = version === target ? 0 : (compareBaseVersions(version, target, scheme) ?? -1);
+    if (rivals.some(({ target_version }) => isSameVersion(target_version, version, scheme))) return true;
     return order === 0 || (order > 0 && rollout.ended_at !== null); // by then, a node may have gone on to a later one
   });
   return rows.map((row) => ({
@@ -145,7 +150,7 @@ async function loadNodesOfClient(
     stageGoal: row.stage_goal,
     stageError: row.stage_error,
     rolloutStatus: rollout.status,
-    isHeld: row.held,
+    isHeld: row.held || (row.pin !== null && !isSameVersion(row.pin, target, scheme)),
     isBusy: row.maintenance_owner !== null && row.maintenance_owner !== rollout.id,
     armedWith: armedWith.get(row.id) ?? null,
     votingPower: row.power === null ? null : BigInt(row.power),
@@ -211,7 +216,11 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .select(sql<string | null>`coalesce(s.binary_version, c.reported_version)`.as('version'))
       .select(
         sql<boolean>`n.id in (select node_id from node_holds where coalesce(expires_at > ${now}, true)
-          and (kind = 'hold' or (binary_name = ${binary} and version <> ${rollout.target_version})))`.as('held'),
+          and kind = 'hold')`.as('held'),
+      )
+      .select(
+        sql<string | null>`(select version from node_holds where node_id = n.id and kind = 'pin'
+          and binary_name = ${binary} and coalesce(expires_at > ${now}, true))`.as('pin'),
       )
       // A node that has reported no component yet may well run this one.
       .where(sql<boolean>`(c.node_id is not null or not exists (select 1 from node_components where node_id = n.id))`)

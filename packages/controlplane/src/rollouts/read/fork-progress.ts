@@ -15,6 +15,7 @@ import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../../db/database.ts';
 import { forkOf } from '../snapshot/load-fork-positions.ts';
+import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { type ForkNodeRow, loadForkNodes } from './fork-nodes.ts';
 
@@ -25,13 +26,14 @@ const LISTED_NODES = 1000;
 /** Where the rollout's fork stands; null if it is not a fork, or no longer takes its nodes through one. */
 export async function findForkProgress(
   db: Db,
+  chains: ChainLimits,
   rollout: RolloutRow,
   { chain, fleet }: Pick<RolloutSnapshot, 'chain' | 'fleet'>,
   now: Date,
 ): Promise<ForkProgress | null> {
   const { start_at_height: height, status } = rollout;
   if (height === null || rollout.direction === 'rollback' || status === 'canceled') return null;
-  const nodes = await loadForkNodes(db, rollout, fleet, now);
+  const nodes = await loadForkNodes(db, chains, rollout, fleet, now);
   const fork = forkOf(
     rollout,
     nodes.flatMap(({ position }) => position.notice ?? []),

@@ -12,6 +12,7 @@ import { nodeTypeFields, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import { sourceRefusal } from '@hoodcloud/domain/release/find/upgrade-path';
+import { isSameVersion, type VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import { batchRanges } from '@hoodcloud/domain/rollout/batching/batch-ranges';
 import { countedFailures } from '@hoodcloud/domain/rollout/decide/failure-threshold';
 import { isForced } from '@hoodcloud/domain/rollout/snapshot/decision-context';
@@ -67,7 +68,8 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
   const reported = storedReason(row.status_reason, row.status_reason_params);
   const stops = snapshot.nodes.some(({ phase }) => phase === 'ROLLBACKING') ? await overdueStops(db, id) : [];
   const why = await nameNodesIn(db, explainRollout(snapshot, reported, now.getTime()).reasons);
-  const versions = await loadSourceVersions(db, row);
+  const scheme = await sources.chains.versionScheme(row.chain_profile_id, row.binary_name);
+  const versions = await loadSourceVersions(db, row, scheme);
   return {
     ...rolloutView(row),
     why: [...stops.map(({ nodeName }) => reason('stop_timed_out', { node: nodeName })), ...why].map(reasonView),
@@ -79,7 +81,7 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
     manifest_drift: await manifestDrift(sources, row),
     source_versions: versions,
     ...(row.status === 'pending' && { downgrades: await findDowngrades(db, sources, row, versions) }),
-    fork: await findForkProgress(db, row, snapshot, now),
+    fork: await findForkProgress(db, sources.chains, row, snapshot, now),
   };
 }
 
@@ -124,7 +126,7 @@ export async function requireRollout(db: Db, id: string): Promise<void> {
 }
 
 /** The versions that a rollout's nodes ran before it, oldest first. Until it has nodes, those that its targets run. */
-async function loadSourceVersions(db: Db, rollout: RolloutRow): Promise<string[]> {
+async function loadSourceVersions(db: Db, rollout: RolloutRow, scheme?: VersionScheme): Promise<string[]> {
   const rows =
     rollout.targets_resolved_at === null
       ? await db
@@ -133,7 +135,6 @@ async function loadSourceVersions(db: Db, rollout: RolloutRow): Promise<string[]
           .distinct()
           .where('node_id', 'in', selectTargets(db, rollout).select('n.id'))
           .where('binary_name', '=', rollout.binary_name)
-          .where('binary_version', '<>', rollout.target_version)
           .execute()
       : await db
           .selectFrom('rollout_nodes')
@@ -145,8 +146,11 @@ async function loadSourceVersions(db: Db, rollout: RolloutRow): Promise<string[]
   const rules = releaseSpecOf(rollout).source_rules ?? [];
   return rows
     .flatMap(({ version }) => version ?? [])
+    .filter(
+      (version) => rollout.targets_resolved_at !== null || !isSameVersion(version, rollout.target_version, scheme),
+    )
     .filter((version) => rules.every((rule) => sourceRefusal(version, rule) === null))
-    .sort((a, b) => compareVersions(a, b) ?? a.localeCompare(b));
+    .sort((a, b) => compareVersions(a, b, scheme) ?? a.localeCompare(b));
 }
 
 /** How many nodes of each batch have which status; the nodes themselves are not read. */

@@ -1,6 +1,7 @@
 import type { ChainFacts } from '@hoodcloud/domain/health/chain-height';
 import type { QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
 import type { RuleOverride } from '@hoodcloud/domain/policy/rule-override';
+import type { VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import {
   demandsNothing,
   NO_TRUST_RULES,
@@ -43,6 +44,8 @@ export interface ChainLimits {
   maxBlockIntervalMs(chainProfileId: string): Promise<number | null>;
   /** The chain's trust rules for a release of the binary; null when it has no profile. */
   trustRules(chainProfileId: string, binaryName: string): Promise<TrustRules | null>;
+  /** How the binary's releases are numbered. Undefined or absent means plain numbers. */
+  versionScheme?(chainProfileId: string, binaryName: string): Promise<VersionScheme | undefined>;
   /** Duties that a node must be free of before it is stopped. Absent means none. */
   dutyNames?(chainProfileId: string): Promise<readonly string[]>;
   /** The profile's `quorum`. Null or absent means the chain has no quorum guard. */

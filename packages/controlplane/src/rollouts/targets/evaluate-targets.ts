@@ -106,7 +106,8 @@ async function evaluateComponent(
   spec: TargetSpec,
   now: number,
 ): Promise<EvaluatedTarget[]> {
-  const fleet = await loadEligibilityFacts(db, spec, now);
+  const scheme = await sources.chains.versionScheme?.(spec.chain_profile_id, spec.binary_name);
+  const fleet = await loadEligibilityFacts(db, spec, now, scheme);
   const nodeIds = fleet.map(({ nodeId }) => nodeId);
   const targets = targetArtifacts(spec);
   const platforms = targets.kind === 'by_platform' ? Object.keys(targets.artifacts) : null;
@@ -130,6 +131,7 @@ async function evaluateComponent(
       nodeTypes,
       binaryName: spec.binary_name,
       targetVersion: spec.target_version,
+      scheme,
       now,
       // The chain's runtime type applies to its nodes; the agent is always a systemd unit.
       runtimeType: spec.binary_name === AGENT_BINARY_NAME ? null : (runtime?.runtime?.type ?? null),

@@ -14,7 +14,13 @@ let api: ApiFixture;
 const ids: Record<string, string> = {};
 beforeAll(async () => {
   api = await ApiFixture.create();
-  await api.writeConfig('testchain/profile.yaml', TEST_PROFILE);
+  await api.writeConfig(
+    'testchain/profile.yaml',
+    TEST_PROFILE.replace(
+      'name: cometbft',
+      '{ name: cometbft, releases: { versions: { prefixes: [mainnet], two_numbers_from: 2 } } }',
+    ),
+  );
   for (const name of ['val-0', 'val-1']) ids[name] = await insertNode(api.database.db, { name });
 });
 beforeEach(() => api.database.pool.query('truncate active_chains; delete from rollouts'));
@@ -138,4 +144,20 @@ it('only the latest of several rollouts counts', async () => {
   expect((await planned()).taken).toEqual(['val-0', 'val-1']);
   const last = await earlier(['in_progress', 'rolled_back']);
   expect((await planned()).out['val-0']).toContain(last);
+});
+
+it.each(['2.0.0', '2.0'])('the version that failed is recognized when it is spelled %s', async (target_version) => {
+  await earlier(['in_progress', 'rolled_back']);
+  expect((await planned({ target_version })).taken).toEqual(['val-1']);
+});
+
+it('a pin lets its own version through in any spelling, and no other', async () => {
+  const pin = { binary_name: 'cometbft', version: '2.0', actor: 'key:test', reason: 'test', kind: 'pin' } as const;
+  await api.database.db
+    .insertInto('node_holds')
+    .values({ node_id: ids['val-1'] ?? '', ...pin })
+    .execute();
+  const taken = [(await planned()).taken, (await planned({ target_version: 'v2.0.1' })).taken];
+  await api.database.db.deleteFrom('node_holds').execute();
+  expect(taken).toEqual([['val-0', 'val-1'], ['val-0']]);
 });

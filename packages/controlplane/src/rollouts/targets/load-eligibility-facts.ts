@@ -2,6 +2,7 @@ import type { ActivationMode } from '@hoodcloud/domain/fork/staging';
 import type { ComponentFacts, FailedVersion, NodeEligibilityFacts } from '@hoodcloud/domain/node/eligibility';
 import { isReconnecting } from '@hoodcloud/domain/node/silence';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
+import { isSameVersion, type VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import type { InstalledFrom } from '@hoodcloud/domain/release/target-artifact';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
@@ -27,13 +28,18 @@ export interface TargetFacts extends NodeEligibilityFacts, ScopedNode {
  * Loads the facts of a rollout's target nodes, in the order of their names.
  * @param now epoch milliseconds by the database clock, which also timestamps the heartbeats
  */
-export async function loadEligibilityFacts(db: Db, query: FactsQuery, now: number): Promise<TargetFacts[]> {
+export async function loadEligibilityFacts(
+  db: Db,
+  query: FactsQuery,
+  now: number,
+  scheme?: VersionScheme,
+): Promise<TargetFacts[]> {
   const groups = await loadTargetGroups(db, query);
   if (groups.length === 0) return [];
   const failedBefore = await loadFailedBefore(db, query.id);
   const pinned = groups.flatMap((group) => (group.pinned ? group.ids : []));
   const pins = pinned.length === 0 ? null : await loadPins(db, query.binary_name, pinned);
-  const failedVersions = await loadFailedVersions(db, query);
+  const failedVersions = await loadFailedVersions(db, query, scheme);
   const clock = new Date(now);
   const countsFrom = await silenceCountsFrom(db, clock);
   const nodes = new Array<TargetFacts>(groups.reduce((count, { ids }) => count + ids.length, 0));
@@ -91,7 +97,23 @@ async function loadFailedBefore(db: Db, rolloutId: string): Promise<Map<string, 
  * By node: the failure of its latest upgrade to this version in any other rollout. Config-only changes do not count,
  * nor do attempts that a duty, an unmatched probe or an outdated agent ended before the stop.
  */
-async function loadFailedVersions(db: Db, query: FactsQuery): Promise<Map<string, FailedVersion>> {
+async function loadFailedVersions(
+  db: Db,
+  query: FactsQuery,
+  scheme?: VersionScheme,
+): Promise<Map<string, FailedVersion>> {
+  const tried = await db
+    .selectFrom('rollouts')
+    .select('target_version')
+    .distinct()
+    .where('chain_profile_id', '=', query.chain_profile_id)
+    .where('binary_name', '=', query.binary_name)
+    .execute();
+  const versions = tried.map(({ target_version }) => target_version);
+  const spellings = [
+    query.target_version,
+    ...versions.filter((one) => isSameVersion(one, query.target_version, scheme)),
+  ];
   const rows = await db
     .selectFrom('rollout_nodes as n')
     .innerJoin('rollouts as r', 'r.id', 'n.rollout_id')
@@ -100,8 +122,8 @@ async function loadFailedVersions(db: Db, query: FactsQuery): Promise<Map<string
     .where('n.node_id', 'in', selectTargets(db, query).select('n.id'))
     .where('n.rollout_id', '!=', query.id)
     .where('r.binary_name', '=', query.binary_name)
-    .where('r.target_version', '=', query.target_version)
-    .where('n.previous_version', 'is distinct from', query.target_version)
+    .where('r.target_version', 'in', spellings)
+    .where((is) => is('n.previous_version', 'is', null).or('n.previous_version', 'not in', spellings))
     .where('n.upgrade_outcome_at', 'is not', null)
     .where('n.status_reason', 'is distinct from', 'other_component_failed')
     .where('n.error_code', 'is distinct from', 'still_on_duty')

@@ -37,6 +37,10 @@ export function versionKey(version: string, scheme?: VersionScheme): string {
   return bareVersion(publishedVersion(version, scheme));
 }
 
+export function isSameVersion(a: string | null, b: string | null, scheme?: VersionScheme): boolean {
+  return a !== null && b !== null && versionKey(a, scheme) === versionKey(b, scheme);
+}
+
 export function isRetired(version: string, { retired = [] }: VersionScheme = {}): boolean {
   return retired.some((line) => `${bareVersion(version)}.`.startsWith(`${line}.`));
 }
