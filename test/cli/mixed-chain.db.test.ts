@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ArtifactKind, ReleaseLayout } from '@hoodcloud/contracts/wire/agent-v1';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
@@ -200,4 +200,42 @@ describe('hoodctl chain add-client', () => {
     expect((await add(await rig.chain(), 'cometbft')).err).toContain('belongs to the config directory');
     expect((await rig.api.call('GET', '/chains/stored/files')).body).toEqual(before);
   });
+});
+
+it('arms a second client for the same fork with a second command', async () => {
+  const chain = await rig.chain({
+    nodes: [{ agent_capabilities: AGENT_CAPABILITIES.filter((one) => one !== 'preflight') }],
+  });
+  const { db } = rig.api.database;
+  const path = `${chain}/profile.yaml`;
+  const profile = JSON.parse(await readFile(join(rig.api.configDir, path), 'utf8'));
+  await rig.api.writeConfig(path, JSON.stringify({ ...profile, binaries: [...profile.binaries, { name: 'reth' }] }));
+  const agent_capabilities = AGENT_CAPABILITIES.filter((name) => name !== 'preflight');
+  const other = await insertNode(db, { chain_profile_id: chain, platform: 'linux/amd64', agent_capabilities });
+  await db.updateTable('node_components').set({ binary_name: 'reth' }).where('node_id', '=', other).execute();
+  const fork = ['--url', url, '--fork-plan', 'v2', '--fork-height', '900', '--yes'];
+  for (const client of ['cometbft', 'reth'])
+    expect(await upgrade(chain, '--component', client, ...fork)).toMatchObject({ code: 0 });
+  const rollouts = db.selectFrom('rollouts').select(['binary_name', 'status']).where('chain_profile_id', '=', chain);
+  expect(await rollouts.orderBy('created_at').execute()).toEqual([
+    { binary_name: 'cometbft', status: 'running' },
+    { binary_name: 'reth', status: 'running' },
+  ]);
+});
+
+it('warns of a time zone that ignores daylight saving time, in a plan and in a policy', async () => {
+  const chain = await rig.chain();
+  const inZone = async (time_zone: string) => {
+    const file = join(rig.api.configDir, 'window.txt');
+    const spec = { time_zone, weekly: [{ days: ['mon'], from: '22:00', to: '23:00' }] };
+    await writeFile(file, JSON.stringify({ kind: 'maintenance_window', name: 'nights', spec }));
+    const applied = await rig.hoodctl(['apply', '-f', file, '--dry-run']);
+    expect(applied.code).toBe(0);
+    const planned = await upgrade(chain, '--url', url, '--window', `mon 22:00-23:00 ${time_zone}`);
+    return [applied.err, planned.out].map((text) => text.includes('daylight'));
+  };
+  expect([await inZone('EST'), await inZone('America/New_York')]).toEqual([
+    [true, true],
+    [false, false],
+  ]);
 });

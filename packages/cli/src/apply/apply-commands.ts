@@ -1,5 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { PolicyView } from '@hoodcloud/contracts/http/policies';
+import { fixedZoneWarnings } from '@hoodcloud/domain/time/time-zone';
 import type { Command } from 'commander';
 import { allPages } from '../api/api-client.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
@@ -45,6 +46,8 @@ export function addApplyCommands(program: Command, act: Act): void {
 
 async function changesOf(io: CommandIo, flags: ApplyFlags): Promise<DocumentChange[]> {
   const parts = await readDocuments(flags.file);
+  const zones = parts.flatMap(({ value }) => (value.kind === 'maintenance_window' ? value.spec.time_zone : []));
+  for (const warning of fixedZoneWarnings(zones)) io.remark(warning);
   const { api } = io;
   const policies = await allPages<PolicyView>(api, PATHS.policies);
   const present: Present = { api, policies, managedBy: flags.managedBy };

@@ -74,8 +74,8 @@ function takersToServe(io: CommandIo, search: Search): UpgradeTarget['takers'] {
     leaveOut(others, 'they need a file (add --url, --file or --github)');
     return containers;
   }
-  if (target.settings.signatures !== null)
-    leaveOut(containers, 'the chain requires signatures, which are not verified for images');
+  if (target.settings.signatures !== null && !target.settings.signatures.images_by_manifest)
+    leaveOut(containers, 'the chain requires signatures, and only a signed manifest can vouch for an image');
   else if (namesFiles || !access.source.image) leaveOut(containers, 'they need an image (add --image)');
   else return target.takers;
   return others;

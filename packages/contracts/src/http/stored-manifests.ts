@@ -58,6 +58,10 @@ export const releaseSettingsSchema = z
       .object({
         public_keys: z.array(z.string()).describe('The trusted keys.'),
         threshold: z.number().int().describe('How many different keys must have signed.'),
+        images_by_manifest: z
+          .boolean()
+          .optional()
+          .describe('Whether a signed manifest stands in for the signature of an image.'),
       })
       .nullable()
       .describe('Who must have signed a download; null if the chain requires no signature.'),

@@ -10,6 +10,7 @@ import {
   releaseSettingsSchema,
 } from '@hoodcloud/contracts/http/stored-manifests';
 import { imageTemplateOf } from '@hoodcloud/domain/release/find/image-template';
+import { vouchesForImages } from '@hoodcloud/domain/release/trust-rules';
 import type { FastifyInstance } from 'fastify';
 import type { Database, Db } from '../db/database.ts';
 import { actorOf } from '../http/actor.ts';
@@ -115,7 +116,11 @@ async function releaseSettings(parts: ManifestRouteParts, id: string, binary: st
     releases: { ...component.releases, ...(image !== null && { image }) },
     signatures:
       signatures?.policy === 'required'
-        ? { public_keys: signatures.public_keys, threshold: signatures.threshold ?? 1 }
+        ? {
+            public_keys: signatures.public_keys,
+            threshold: signatures.threshold ?? 1,
+            images_by_manifest: vouchesForImages(rules?.manifestKeys?.[0] ?? null, signatures.threshold),
+          }
         : null,
     unsigned_manifests: rules?.manifestKeys ? 'deny' : parts.manualRollouts,
   };

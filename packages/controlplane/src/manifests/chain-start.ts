@@ -52,6 +52,7 @@ export function trustRulesOf(profile: ChainProfile, runtime: ChainRuntime | null
     minimumAgeMs: hours === undefined || hours === 0 ? null : hours * HOUR_MS,
     allowedOrigins: origins ?? null,
     signatureRequired: signaturesOf(runtime, binaryName).required,
+    signatureThreshold: signaturesOf(runtime, binaryName).threshold,
     manifestKeys: null, // not from the chain's files, whose authors must not choose the trusted keys
     twoPersons: profile.trust.approvals === 'two_persons',
   };

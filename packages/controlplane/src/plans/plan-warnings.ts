@@ -6,10 +6,13 @@ import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { deadlineWarning } from '@hoodcloud/domain/plan/plan-estimate';
 import { endangersQuorum } from '@hoodcloud/domain/plan/plan-share';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { isImageKey } from '@hoodcloud/domain/release/artifact-kind';
+import { vouchesForImages } from '@hoodcloud/domain/release/trust-rules';
 import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { mayComeLate } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
 import { oneLine } from '@hoodcloud/domain/text/printable';
+import { fixedZoneWarnings } from '@hoodcloud/domain/time/time-zone';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
@@ -50,6 +53,8 @@ export async function planWarnings(
     ...prepared.calendarWarnings,
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),
+    ...imageWarnings(draft),
+    ...fixedZoneWarnings((request.windows ?? []).map(({ time_zone }) => time_zone)),
     ...forkWarnings(draft),
     ...(await otherClientWarnings(db, prepared)),
     ...(await deadlineWarnings(db, view)),
@@ -64,6 +69,16 @@ export async function planWarnings(
     ...orderWarnings(request, view.batches),
     ...risks({ ...view, shares }, upgrade.drift_policy),
     ...draft.hazards,
+  ];
+}
+
+/** On a chain that requires signatures, nobody should take an image for one that its publisher has signed. */
+function imageWarnings({ trust, upgrade, artifactKind }: PreparedRollout['draft']): string[] {
+  const hasImage = artifactKind === 'image' || Object.keys(upgrade.artifacts ?? {}).some(isImageKey);
+  if (!trust.signatureRequired || !hasImage || !vouchesForImages(upgrade.manifest_key, trust.signatureThreshold))
+    return [];
+  return [
+    `The image's own signature is not verified. Its digest is pinned by the manifest, which key ${upgrade.manifest_key} signed.`,
   ];
 }
 

@@ -56,7 +56,8 @@ async function whyReleaseEnds(tx: Db, rollout: RolloutRow, others: readonly Roll
   const pending = rows.filter(({ status }) => status === 'pending').map(({ node_id }) => node_id);
   const otherRows = await loadOtherRows(tx, rollout);
   const later = others.findLast(
-    (one) => one.activation !== 'rollout' && one.binary_name === rollout.binary_name && one.created_at > rollout.created_at,
+    (one) =>
+      one.activation !== 'rollout' && one.binary_name === rollout.binary_name && one.created_at > rollout.created_at,
   );
   const isResolved = rollout.status === 'pending' || rollout.targets_resolved_at !== null;
   if (later && isResolved && pending.every((nodeId) => otherRows.get(nodeId)?.some(hasReplaced))) {

@@ -30,7 +30,12 @@ beforeEach(async () => {
   lab.script = {};
   chain = `chain-${randomUUID().slice(0, 8)}`;
   const health = { healthy_expression: 'true', synced_expression: 'true', height_metric: 'height' };
-  const profile = { chain_profile_id: chain, node_types: ['validator'], binaries: [{ name: 'geth' }, { name: 'reth' }], health };
+  const profile = {
+    chain_profile_id: chain,
+    node_types: ['validator'],
+    binaries: [{ name: 'geth' }, { name: 'reth' }],
+    health,
+  };
   await api.writeConfig(`${chain}/profile.yaml`, JSON.stringify(profile));
   const pace = { best_height: 1_000, block_interval_ms: 6_000, grew_at: new Date() };
   await lab.db
@@ -107,24 +112,33 @@ it('arms each client for the height, counts the nodes of all, and takes all acro
   await lab.until(second, 'completed');
 });
 
-longTest('arms a forgotten client after the other has swapped, and upgrades a halted node that was never armed', async () => {
-  const [geth, unarmed, reth] = [await addNode('geth'), await addNode('geth'), await addNode('reth')];
-  lab.script.agent = ({ nodeId, operation }) =>
-    nodeId === unarmed && operation === 'STAGE' ? { outcome: 'refused', error: 'no space' } : { outcome: 'completed' };
-  const first = await start('geth', '1');
-  await lab.waitFor('one armed', async () => (await lab.rows(first)).some((row) => row.stage_state === 'armed'));
-  await swap(first, geth);
-  const second = await arm('reth', '2');
+longTest(
+  'arms a forgotten client after the other has swapped, and upgrades a halted node that was never armed',
+  async () => {
+    const [geth, unarmed, reth] = [await addNode('geth'), await addNode('geth'), await addNode('reth')];
+    lab.script.agent = ({ nodeId, operation }) =>
+      nodeId === unarmed && operation === 'STAGE'
+        ? { outcome: 'refused', error: 'no space' }
+        : { outcome: 'completed' };
+    const first = await start('geth', '1');
+    await lab.waitFor('one armed', async () => (await lab.rows(first)).some((row) => row.stage_state === 'armed'));
+    await swap(first, geth);
+    const second = await arm('reth', '2');
 
-  await lab.db.updateTable('chain_heights').set({ best_height: HEIGHT }).where('chain_profile_id', '=', chain).execute();
-  await lab.db.updateTable('nodes').set({ height: HEIGHT }).where('id', '=', unarmed).execute();
-  const halted = { halt_height: HEIGHT, active: false };
-  await lab.db.updateTable('node_components').set(halted).where('node_id', '=', unarmed).execute();
-  await lab.until(first, 'completed');
-  expect((await lab.rows(first)).map(({ status }) => status)).toEqual(['succeeded', 'succeeded']);
-  await swap(second, reth);
-  await lab.until(second, 'completed');
-});
+    await lab.db
+      .updateTable('chain_heights')
+      .set({ best_height: HEIGHT })
+      .where('chain_profile_id', '=', chain)
+      .execute();
+    await lab.db.updateTable('nodes').set({ height: HEIGHT }).where('id', '=', unarmed).execute();
+    const halted = { halt_height: HEIGHT, active: false };
+    await lab.db.updateTable('node_components').set(halted).where('node_id', '=', unarmed).execute();
+    await lab.until(first, 'completed');
+    expect((await lab.rows(first)).map(({ status }) => status)).toEqual(['succeeded', 'succeeded']);
+    await swap(second, reth);
+    await lab.until(second, 'completed');
+  },
+);
 
 longTest('replaces the release of one client, and leaves the other armed', async () => {
   await Promise.all([addNode('geth'), addNode('reth')]);

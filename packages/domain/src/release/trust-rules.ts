@@ -9,6 +9,8 @@ export interface TrustRules {
   /** Entries of `trust.allowed_origins`; null: anywhere. */
   readonly allowedOrigins: readonly string[] | null;
   readonly signatureRequired: boolean;
+  /** How many keys must have signed; 1 if omitted. */
+  readonly signatureThreshold?: number;
   /**
    * Ids of the minisign keys that may sign the manifest (HOODCLOUD_MANIFEST_KEYS); null if no signature is required.
    */
@@ -76,6 +78,24 @@ export function ageStart({ releasedAt, firstSeenAt }: TrustFacts, now: number): 
 export function isSignerUntrusted({ rules: { manifestKeys }, manifest }: TrustFacts): boolean {
   if (manifestKeys === null || manifest === null) return false;
   return manifest.key === null || !manifestKeys.includes(manifest.key);
+}
+
+/**
+ * Whether a manifest's signature stands in for those of its images, which no host can verify. It covers their digests,
+ * and hosts check those. One key does not stand in for several.
+ * @param manifestKey the trusted key that signed the manifest; null if none did
+ */
+export function vouchesForImages(manifestKey: string | null, signatureThreshold = 1): boolean {
+  return manifestKey !== null && signatureThreshold === 1;
+}
+
+/** The artifacts that lack a signature which the chain requires. */
+export function unsignedArtifacts({ rules, artifactKind, artifacts, manifest }: TrustFacts): TrustedArtifact[] {
+  if (!rules.signatureRequired) return [];
+  const key = rules.manifestKeys?.find((one) => one === manifest?.key) ?? null;
+  const isVouchedFor = (url: string): boolean =>
+    artifactKindOf(url, artifactKind) === 'image' && vouchesForImages(key, rules.signatureThreshold);
+  return artifacts.filter(({ url, signed }) => !signed && !isVouchedFor(url));
 }
 
 /** When the release will be old enough; null if it already is. */

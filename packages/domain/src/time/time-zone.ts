@@ -14,3 +14,16 @@ export function isTimeZone(name: string): boolean {
     return false;
   }
 }
+
+/** IANA names that keep one offset all year, with the place that people usually mean by them. */
+const FIXED_ZONES: Readonly<Record<string, string>> = { EST: 'America/New_York', MST: 'America/Denver' };
+
+/** Such zones are valid and evaluated as IANA defines them, so they are not refused. */
+export function fixedZoneWarnings(names: readonly string[]): string[] {
+  return Object.entries(FIXED_ZONES)
+    .filter(([zone]) => names.some((name) => name.toUpperCase() === zone))
+    .map(
+      ([zone, place]) =>
+        `The time zone ${zone} ignores daylight saving time. For local time, use a name such as ${place}.`,
+    );
+}

@@ -6,7 +6,8 @@ import type { Claimant } from '@hoodcloud/domain/fork/chain-claim';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
 import { type ArtifactKind, artifactKindOf, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { type RequiredStep, sourceRuleOf } from '@hoodcloud/domain/release/find/upgrade-path';
-import type { TrustRules } from '@hoodcloud/domain/release/trust-rules';
+import type { VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
+import { type TrustRules, vouchesForImages } from '@hoodcloud/domain/release/trust-rules';
 import type { StoredConfigChange } from '../../config-rendering/stored-config-change.ts';
 import { trustRulesOf } from '../../manifests/chain-start.ts';
 import { ConfigFileNotFoundError, UnsafeNameError } from '../../manifests/config-dir.ts';
@@ -28,6 +29,8 @@ export interface RolloutDraft {
   readonly artifactKind: ArtifactKind;
   /** The kind in the chain's profile. */
   readonly expectedKind: ArtifactKind;
+  /** How the component's releases are numbered. */
+  readonly scheme?: VersionScheme | undefined;
   readonly healthWaitMs: number;
   /** The chain profile requires a second person for a breaking migration. */
   readonly twoPersonApproval: boolean;
@@ -66,6 +69,7 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
     upgrade,
     artifactKind,
     expectedKind,
+    scheme: binary?.releases?.versions,
     healthWaitMs: request.health_wait_ms ?? profile.health.health_wait_seconds * 1000,
     twoPersonApproval: needsSecondPerson,
     // A fork has no canaries to approve, so the second person approves its start.
@@ -90,14 +94,15 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
 
 /** Reports missing signatures at creation instead of on a host. */
 function signatureProblems(
-  { signatureRequired }: TrustRules,
+  { signatureRequired, signatureThreshold }: TrustRules,
   upgrade: UpgradeFacts,
   artifactKind: ArtifactKind,
 ): readonly FieldError[] {
   if (!signatureRequired) return [];
   const hasImage = artifactKind === 'image' || Object.keys(upgrade.artifacts ?? {}).some(isImageKey);
-  if (!hasImage) return missingSignatures(targetArtifacts(upgrade));
-  const message = `Image signatures are not verified; the digest pins the image. Set "policy: off" for ${upgrade.binary_name} under binaries in the chain's runtime.yaml.`;
+  if (!hasImage || vouchesForImages(upgrade.manifest_key, signatureThreshold))
+    return missingSignatures(targetArtifacts(upgrade));
+  const message = `Image signatures are not verified. With a threshold of 1, a signed manifest that pins the image's digest counts instead (HOODCLOUD_MANIFEST_KEYS). Otherwise set "policy: off" for ${upgrade.binary_name} under binaries in the chain's runtime.yaml.`;
   return [{ field: 'binary_name', code: 'signature_unsupported', message }];
 }
 
@@ -139,11 +144,11 @@ async function readTemplates(
 
 /** The draft as the rules for a chain with an armed rollout see it. */
 export function claimantOfDraft(
-  { request, upgrade, healthWaitMs }: RolloutDraft,
+  { request, upgrade, healthWaitMs, scheme }: RolloutDraft,
   nodes: readonly { readonly id: string; readonly eligibility: Eligibility }[],
 ): Claimant {
   const nodeIds = nodes.filter(({ eligibility }) => eligibility.kind === 'eligible').map(({ id }) => id);
-  return claimantOf(
+  const claimant = claimantOf(
     {
       ...upgrade,
       activation: request.activation,
@@ -154,6 +159,7 @@ export function claimantOfDraft(
     },
     nodeIds,
   );
+  return { ...claimant, scheme };
 }
 
 /** Adds which versions the nodes must run. The rules are stored, so that later edits of the files do not affect them. */

@@ -1,6 +1,6 @@
 import type { UpgradeManifest } from '@hoodcloud/contracts/files/upgrade-manifest';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
-import { type ArtifactKind, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
+import { type ArtifactKind, artifactKindOf, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import type { ArtifactSignature, TargetArtifact, TargetArtifacts } from '@hoodcloud/domain/release/target-artifact';
 import { requiredKind } from '@hoodcloud/domain/rollout/validation/rollout-rule-input';
 import { type AliasedRawBuilder, type Expression, sql } from 'kysely';
@@ -96,10 +96,10 @@ export function downloadsOf(targets: TargetArtifacts): Download[] {
   });
 }
 
-/** Reports downloads without a signature, so that the error appears at creation instead of on a host. */
+/** Reports files without a signature, so that the error appears at creation instead of on a host. */
 export function missingSignatures(targets: TargetArtifacts): FieldError[] {
   return downloadsOf(targets)
-    .filter(({ signature }) => signature === null)
+    .filter(({ url, signature }) => signature === null && artifactKindOf(url) === 'file')
     .map(({ field, url }) => ({
       field: field === null ? 'target_artifact_signature' : `${field}.signature`,
       code: 'signature_missing',

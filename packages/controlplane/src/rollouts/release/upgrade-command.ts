@@ -28,6 +28,7 @@ import {
   isPlainDownload,
   type TargetArtifact,
 } from '@hoodcloud/domain/release/target-artifact';
+import { vouchesForImages } from '@hoodcloud/domain/release/trust-rules';
 import type { AgentOperation, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { confirmationRunsSteps, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
@@ -80,7 +81,7 @@ export function commandBudgetMs(
 
 /** The fields of a rollout's row, or of a plan's draft, from which a command is built. */
 export type CommandRollout = NamedArtifacts &
-  Partial<Pick<RolloutRow, 'activation' | 'migration_type'>> &
+  Partial<Pick<RolloutRow, 'activation' | 'migration_type' | 'manifest_key'>> &
   Pick<
     RolloutRow,
     | 'upgrade_id'
@@ -234,7 +235,7 @@ export function upgradePayload(input: CommandInput): Buffer {
     sourceVersion: (isUpgrade ? row.previous_version : rollout.target_version) ?? 'unknown',
     targetVersion: wanted.version,
     artifact: wireArtifact(kind, { ...wanted, url }, wanted.installedChecksum),
-    signaturePolicy: wireSignatures(input.runtime, rollout.binary_name),
+    signaturePolicy: wireSignatures(input.runtime, rollout, kind),
     ...(dryStart && { dryStart: { args: [...dryStart.args], timeoutMs: dryStart.timeoutMs } }),
     configFiles: input.configs.map((config) => ({
       ...config,
@@ -263,7 +264,7 @@ export function upgradePayload(input: CommandInput): Buffer {
 
 /** The capabilities that the UPGRADE to an artifact will need, from the fields that do not depend on the node. */
 export function capabilitiesFor(
-  rollout: Pick<CommandRollout, 'binary_name' | 'hooks' | 'release_spec'>,
+  rollout: Pick<CommandRollout, 'binary_name' | 'hooks' | 'release_spec' | 'manifest_key'>,
   artifact: TargetArtifact,
   settings: CommandSettings,
 ): string[] {
@@ -273,7 +274,7 @@ export function capabilitiesFor(
       operation: Operation.UPGRADE,
       ...(checkpoint && { checkpoint }),
       artifact: wireArtifact('file', artifact, null),
-      signaturePolicy: wireSignatures(settings.runtime, rollout.binary_name),
+      signaturePolicy: wireSignatures(settings.runtime, rollout, artifactKindOf(artifact.url)),
       ...forNewVersion(rollout, artifactKindOf(artifact.url), settings, {}),
     }),
   );
@@ -316,8 +317,14 @@ function forNewVersion(
   };
 }
 
-function wireSignatures(runtime: UpgradeSteps | null, binaryName: string) {
-  const { required, publicKeys, threshold } = signaturesOf(runtime, binaryName);
+function wireSignatures(
+  runtime: UpgradeSteps | null,
+  rollout: Pick<CommandRollout, 'binary_name' | 'manifest_key'>,
+  kind: RolloutRow['artifact_kind'],
+) {
+  const { required, publicKeys, threshold } = signaturesOf(runtime, rollout.binary_name);
+  if (kind === 'image' && vouchesForImages(rollout.manifest_key ?? null, threshold))
+    return create(SignaturePolicySchema);
   return create(SignaturePolicySchema, { required, publicKeys: [...publicKeys], threshold });
 }
 

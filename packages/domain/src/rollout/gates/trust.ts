@@ -6,6 +6,7 @@ import {
   foreignArtifacts,
   isSignerUntrusted,
   type TrustFacts,
+  unsignedArtifacts,
 } from '../../release/trust-rules.ts';
 import { isoTime } from '../../time/iso-time.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
@@ -55,16 +56,15 @@ export function standingTrustHolds(facts: TrustFacts, overrides: readonly RuleOv
  * too. Neither can an approval, because anyone who could override it can give it.
  */
 function trustHolds(facts: TrustFacts, now: number): Hold[] {
-  const { rules, artifacts } = facts;
   const holds: Hold[] = [];
-  const unsigned = rules.signatureRequired ? artifacts.filter(({ signed }) => !signed) : [];
+  const unsigned = unsignedArtifacts(facts);
   if (unsigned.length > 0) holds.push({ reason: reason('signature_demanded', { url: listed(unsigned) }) });
   if (isSignerUntrusted(facts)) {
     const signer = facts.manifest?.key ?? null;
     const who = signer === null ? 'no key' : `minisign key ${signer}`;
     holds.push({ reason: reason('manifest_signer_untrusted', { signer: who }) });
   }
-  const foreign = foreignArtifacts(facts, artifacts);
+  const foreign = foreignArtifacts(facts, facts.artifacts);
   if (foreign.length > 0) {
     const why = reason('origin_not_allowed', { url: listed(foreign) });
     holds.push({ reason: why, rule: { name: 'trust/origin', persons: 2 } });
