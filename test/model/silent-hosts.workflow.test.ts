@@ -213,7 +213,7 @@ describe.concurrent('a node that was skipped as offline', () => {
     await lab.setSilent(run.nodeId, false);
     expect((await run.shown()).legal_controls).toContain('retry');
     expect(await run.ofNode('retry')).toBe(200);
-    await run.untilSaid(/^All nodes have finished: 3 succeeded, 0 failed, 0 skipped\.$/);
+    await run.untilSaid(/^All nodes have finished: 3 succeeded\.$/);
     expect(await run.shown()).toMatchObject({ status: 'completed', succeeded_nodes: 3 });
   });
 

@@ -123,7 +123,7 @@ it('a rollout is started, paused, resumed, retried and rolled back', async () =>
   await order(page, `Retry ${third}`, 'its disk is fixed');
   await rowSays(page, third, 'succeeded');
   await order(page, 'Resume', 'the one that failed is fixed');
-  await says(page, '4 of 4 succeeded, 0 failed');
+  await says(page, '4 of 4 succeeded');
   await stands(page, 'completed');
   await order(page, 'Roll back', 'the new version loses peers');
   await says(page, 'Back on the previous version: 4 nodes.');
@@ -190,7 +190,7 @@ longTest('an offline host is skipped, listed at the end, and retried when it rec
   await lab.setSilent(silent, false);
   answer('live-s', DONE);
   await order(page, 'Retry live-s', 'its host is back');
-  await says(page, 'All nodes have finished: 2 succeeded, 0 failed, 0 skipped.');
+  await says(page, 'All nodes have finished: 2 succeeded.');
   expect(complaints).toEqual([]);
 });
 

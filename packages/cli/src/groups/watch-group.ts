@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import { componentNodesText } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
@@ -54,9 +55,8 @@ function linesOf(group: RolloutGroupStatusView): string[] {
     component.status === null
       ? []
       : [
-          `${component.binary_name} ${component.target_version}: ${component.status}` +
-            `${component.direction === 'rollback' ? ' (rollback)' : ''}, ${component.succeeded_nodes} of ` +
-            `${component.total_nodes} succeeded, ${component.failed_nodes} failed` +
+          `${component.binary_name} ${component.target_version}: ` +
+            [component.status.replace('_', ' '), componentNodesText(component)].filter(Boolean).join(', ') +
             `${component.status_reason ? `: ${component.status_reason.sentence}` : ''}`,
         ],
   );

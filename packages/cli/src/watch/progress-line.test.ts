@@ -11,7 +11,7 @@ it('shows progress, active nodes and waiting reasons in one line', () => {
     height: 9,
   });
   expect(renderProgressLine(rolloutView(), [done, moving])).toBe(
-    'running: 1 of 4 succeeded, 0 failed · validator-2 preparing · chain height 7 · In progress: 1 node (batch 1).',
+    'running: 1 of 4 succeeded · validator-2 preparing · chain height 7 · In progress: 1 node (batch 1).',
   );
 });
 

@@ -1,6 +1,7 @@
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window';
 import type { ComponentProgress, RolloutGroupView } from './rollout-groups.ts';
+import { andCount } from './view-text.ts';
 
 /** A group component's readiness, e.g. `staged on 4 of 5, 1 not ready`; null if it is not being staged. */
 export function readinessText({ staging }: Pick<ComponentProgress, 'staging'>): string | null {
@@ -33,4 +34,13 @@ export function desiredVersionsText(group: { readonly desired_versions: Readonly
   return Object.entries(group.desired_versions)
     .map((pair) => pair.join(' '))
     .join(', ');
+}
+
+/** How far a component's nodes are, e.g. `1 of 2 succeeded`; empty until they are chosen. */
+export function componentNodesText(component: ComponentProgress): string {
+  const { succeeded_nodes: succeeded, total_nodes: total, target_version: version } = component;
+  if (total === 0) return '';
+  const failed = andCount(component.failed_nodes, 'failed');
+  if (component.direction !== 'rollback') return `${succeeded} of ${total} succeeded${failed}`;
+  return `rollback${andCount(succeeded, `of ${total} still on ${version}`)}${failed}`;
 }

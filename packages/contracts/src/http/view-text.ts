@@ -20,17 +20,22 @@ export function versionsOf(rollout: RolloutView & Partial<Pick<RolloutDetail, 's
   return source ? `${source} → ${target}` : `to ${target}`;
 }
 
+/** `, 2 failed`, or nothing for a count of 0. */
+export function andCount(count: number, what: string): string {
+  return count > 0 ? `, ${count} ${what}` : '';
+}
+
 /** The rollout's progress, e.g. `3 of 4 succeeded, 1 failed`. */
 export function progressOf(rollout: RolloutView): string {
   const { succeeded_nodes: succeeded, failed_nodes: failed, skipped_nodes: skipped, total_nodes: total } = rollout;
   if (total === 0) return 'the nodes are chosen when it starts';
-  const rest = skipped > 0 ? `, ${skipped} skipped` : '';
+  const rest = andCount(failed, 'failed') + andCount(skipped, 'skipped');
   if (rollout.direction === 'rollback') {
     const back = total - succeeded - failed - skipped - rollout.pending_nodes;
-    const left = succeeded > 0 ? `, ${succeeded} still on ${rollout.target_version}` : '';
-    return `${back} of ${total} rolled back${left}, ${failed} failed${rest}`;
+    const left = andCount(succeeded, `still on ${rollout.target_version}`);
+    return `${back} of ${total} rolled back${left}${rest}`;
   }
-  return `${succeeded} of ${total} succeeded, ${failed} failed${rest}`;
+  return `${succeeded} of ${total} succeeded${rest}`;
 }
 
 /** The name of a batch: its number, counted from 1, or `canary`. */

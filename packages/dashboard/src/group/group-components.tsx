@@ -1,5 +1,5 @@
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
-import { readinessText, startRulesText } from '@hoodcloud/contracts/http/group-text';
+import { componentNodesText, readinessText, startRulesText } from '@hoodcloud/contracts/http/group-text';
 import type { ComponentProgress } from '@hoodcloud/contracts/http/rollout-groups';
 import { messagesOf } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Group, Stack, Text } from '@mantine/core';
@@ -27,7 +27,7 @@ function Component({ of }: { readonly of: ComponentProgress }) {
   const { binary_name, target_version, rollout_id, status, skipped, staging } = of;
   const title = `${binary_name} to ${target_version}`;
   const hasStarted = status !== null && status !== 'pending';
-  const nodes = `${of.succeeded_nodes} of ${of.total_nodes} succeeded, ${of.failed_nodes} failed`;
+  const nodes = componentNodesText(of);
   return (
     <Stack gap="xs">
       <Group justify="space-between" gap="xs">

@@ -74,7 +74,7 @@ export const REASONS = {
   component_rolling_back: { severity: 'info', sentence: '{binary} is being rolled back to its previous version.' },
   all_components_ended: {
     severity: 'info',
-    sentence: '{completed} of {of components} upgraded, {skipped} skipped.{detail?}',
+    sentence: '{completed} of {of components} upgraded{, skipped}.{detail?}',
   },
   all_components_skipped: { severity: 'warning', sentence: 'Every component was skipped: nothing was upgraded.' },
   group_rolled_back: { severity: 'info', sentence: 'Every component is back on its previous version. {why}' },
@@ -216,7 +216,7 @@ export const REASONS = {
   canary_unhealthy: { severity: 'warning', sentence: 'A canary is not healthy after its upgrade: {node} is {state}.' },
   all_nodes_ended: {
     severity: 'info',
-    sentence: 'All nodes have finished: {succeeded} succeeded, {failed} failed, {skipped} skipped.{detail?}',
+    sentence: 'All nodes have finished: {succeeded} succeeded{, failed}{, skipped}.{detail?}',
   },
   no_eligible_targets: { severity: 'warning', sentence: 'No node can be upgraded.{detail?}' },
   rollback_completed: { severity: 'info', sentence: 'Back on the previous version: {count nodes}.{detail?}' },
@@ -321,19 +321,18 @@ function inWords(name: string, value: string | number): string | number {
 
 /**
  * Renders the reason's message. `{name}` is a parameter and `{name nodes}` is a count with its noun ("1 node", "2
- * nodes"); a missing one shows as `?`. `{name?}` is optional text.
+ * nodes"); a missing one shows as `?`. `{name?}` is optional text, and `{, name}` is ", 2 name" unless the count is 0.
  */
 export function messageOf({ code, params }: Pick<Reason, 'code' | 'params'>): string {
   if (code === 'agent_offline' && params.since === 'ever') return `The agent of ${params.node} has never reported.`;
   if (params.direction === 'rollback' && FAILED_UPGRADES.includes(code))
     return `The previous version could not be restored: ${params.error}`;
-  return REASONS[code].sentence.replace(
-    /\{(\w+)(\?)?(?: (\w+)s)?\}/g,
-    (_, name: string, optional?: string, noun?: string) => {
-      if (optional) return params[name] === undefined ? '' : ` ${params[name]}`;
-      const value = inWords(name, params[name] ?? '?');
-      if (noun === undefined) return String(value);
-      return `${value} ${noun}${value === 1 ? '' : 's'}`;
-    },
-  );
+  const counted = (_: string, name: string) => (params[name] === 0 ? '' : `, {${name}} ${name}`);
+  const sentence = REASONS[code].sentence.replace(/\{, (\w+)\}/g, counted);
+  return sentence.replace(/\{(\w+)(\?)?(?: (\w+)s)?\}/g, (_, name: string, optional?: string, noun?: string) => {
+    if (optional) return params[name] === undefined ? '' : ` ${params[name]}`;
+    const value = inWords(name, params[name] ?? '?');
+    if (noun === undefined) return String(value);
+    return `${value} ${noun}${value === 1 ? '' : 's'}`;
+  });
 }

@@ -60,14 +60,14 @@ describe('the end of a rollout that skipped nodes', () => {
     const left = [skipped('c', 'agent_offline'), skipped('d', 'node_pinned'), skipped('e', 'agent_offline')];
     const why = allNodesEnded([...done, ...left]);
     expect(messageOf(why)).toBe(
-      'All nodes have finished: 1 succeeded, 0 failed, 4 skipped. ' +
+      'All nodes have finished: 1 succeeded, 4 skipped. ' +
         '3 skipped nodes still need the upgrade: 2 offline (c, e), 1 pinned (d).',
     );
     expect(severityOf(why)).toBe('warning');
   });
 
   it('adds nothing for nodes that run the target already', () => {
-    expect(messageOf(allNodesEnded(done))).toBe('All nodes have finished: 1 succeeded, 0 failed, 1 skipped.');
+    expect(messageOf(allNodesEnded(done))).toBe('All nodes have finished: 1 succeeded, 1 skipped.');
     expect(severityOf(allNodesEnded(done))).toBe('info');
   });
 
