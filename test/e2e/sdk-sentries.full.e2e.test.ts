@@ -1,11 +1,10 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { ensureSdkReleases, type SdkBinary } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
-import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { binaryInfo, softwareUpgrade } from '@hoodcloud/testkit/chains/sdk-proposals';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
@@ -13,22 +12,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Tutorial } from '../documents/tutorial.ts';
 import type { FleetNode } from './cometbft-fleet.ts';
 import { ForkRollout } from './sdk-chain/fork-rollout.ts';
-import { CHAIN, type SdkFleet, startSdkFleet } from './sdk-chain/sdk-fleet.ts';
+import { CHAIN, type SdkFleet } from './sdk-chain/sdk-fleet.ts';
+import { runIntoFork, startSentryFleet } from './sdk-chain/sentry-fleet.ts';
 import { ROLES } from './stack/control-plane.ts';
 
 const MINUTE = 60_000;
 const BLOCKS_AHEAD = 12;
-const OTHERS = ['x', 'y', 'z'];
 const tutorial = new Tutorial('hard-fork-night');
-
-/** The other operators hold three quarters of the stake, and our validator reaches them only through its sentries. */
-const LAYOUT = [
-  ...OTHERS.map((name) => ({ name, peers: OTHERS.filter((other) => other !== name) })),
-  { name: 's1', type: 'sentry', peers: ['x', 'y'] },
-  { name: 's2', type: 'sentry', peers: ['y', 'z'] },
-  { name: 'rpc', type: 'rpc', peers: ['z'] },
-  { name: 'val', type: 'validator', peers: ['s1', 's2'] },
-];
 
 // The tests share one chain and run in order.
 describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC node', { timeout: 12 * MINUTE }, () => {
@@ -36,8 +26,7 @@ describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC 
 
   beforeAll(async () => {
     await ensureSdkReleases(['v2', 'v4', 'v5']);
-    const profile = { node_types: ['validator', 'sentry', 'rpc'], watch: { governance: { poll_seconds: 1 } } };
-    fleet = await startSdkFleet('sen', profile, LAYOUT);
+    fleet = await startSentryFleet('sen');
     const file = join(fleet.plane.configDir, '..', 'policy.yaml');
     await writeFile(file, tutorial.file('automatic_upgrade', { 'cosmoshub-4': CHAIN }));
     await fleet.plane.hoodctl.does('apply', '-f', file);
@@ -70,18 +59,8 @@ describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC 
     return rollout;
   }
 
-  /** Lets the chain run into the fork. The other operators restart their validators when these halt. */
   async function cross(plan: string, release: SdkBinary, height: number): Promise<void> {
-    const { binary, unit, planFile } = FORKD_ON_HOST;
-    const others = fleet.chain.nodes.slice(0, OTHERS.length);
-    const content = await readFile(release.path);
-    for (const { host } of others) await host.writeFile(`${binary}.new`, content, 0o755);
-    await fleet.chain.resume();
-    const restart = async ({ host }: FleetNode) => {
-      await until('the halt', async () => (await host.sh(`cat ${planFile} || true`)).includes(plan), 3 * MINUTE);
-      await host.sh(`mv ${binary}.new ${binary}; systemctl restart ${unit}`);
-    };
-    await Promise.all(others.map(restart));
+    await runIntoFork(fleet, plan, release);
     await fleet.chain.untilHeight(height + 2, 3 * MINUTE);
     const validator = fleet.ours.at(-1) as FleetNode;
     await until('the validator to sign', () => fleet.chain.hasSignedSince(validator, height + 1), MINUTE);
@@ -92,7 +71,7 @@ describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC 
 
   async function expectDone(plan: string, rollout: ForkRollout): Promise<void> {
     await rollout.expectCompleted();
-    expect(await rollout.exits()).toEqual(LAYOUT.map(() => 1));
+    expect(await rollout.exits()).toEqual(fleet.chain.nodes.map(() => 1));
     await untilState(plan, (state) => state === 'done');
     const isQuiet = async () => (await list<IncidentView>('/incidents?status=open')).length === 0;
     await until('every incident to be resolved', isQuiet);

@@ -44,6 +44,8 @@ export interface SdkFleet {
   readonly plane: ControlPlane;
   /** Publishes a release without telling the control plane. */
   publish(release: SdkRelease): Promise<SdkBinary & { readonly url: string }>;
+  /** Like `publish`, for any binary. */
+  publishBinary(binary: ChainBinary): Promise<ChainBinary & { readonly url: string }>;
   /** Publishes a release and writes its manifest, with the release as `upgrade_id` and `fields` added. */
   offer(release: SdkRelease, fields?: object): Promise<SdkBinary>;
   /** Like `offer`, for any binary. */
@@ -102,6 +104,7 @@ export async function startSdkFleet(
       ours,
       plane,
       publish: async (release) => publish(artifacts, (await ensureSdkReleases([release]))[release]),
+      publishBinary: (binary) => publish(artifacts, binary),
       offer: async (release, fields = {}) => {
         const binary = (await ensureSdkReleases([release]))[release];
         await fleet.offerBinary(binary, fields);
