@@ -19,6 +19,8 @@ export type QueryPath =
   | `/store/${'slashing' | 'staking'}/key`
   | '/celestia.signal.v1.Query/GetUpgrade';
 
+type Method = 'status' | 'abci_query' | 'commit' | 'validators' | 'dump_consensus_state';
+
 export type QueryAnswer =
   | { readonly kind: 'value'; readonly value: Uint8Array; readonly height: number }
   /** `unknown`: the application has no such module. `foreign`: it answered, but not as the SDK does. */
@@ -42,7 +44,7 @@ export class SdkNode {
   #takesBatches = true;
 
   constructor(endpoint: Endpoint) {
-    this.#endpoint = { ...endpoint, allow: ['abci_query', 'commit'] };
+    this.#endpoint = { ...endpoint, allow: ['abci_query', 'commit', 'dump_consensus_state'] };
   }
 
   /** @throws NodeFailure */
@@ -105,9 +107,10 @@ export class SdkNode {
   }
 
   /** @throws NodeFailure if the node cannot be reached */
-  call(method: 'status' | 'abci_query' | 'commit' | 'validators', params: object): Promise<CallResult> {
+  call(method: Method, params: object, until?: AbortSignal): Promise<CallResult> {
     const probe = create(ProbeSchema, { method, paramsJson: JSON.stringify(params) });
-    return withTimeout(REQUEST_TIMEOUT_MS, async (signal) => {
+    return withTimeout(REQUEST_TIMEOUT_MS, async (timeout) => {
+      const signal = until ? AbortSignal.any([timeout, until]) : timeout;
       try {
         return asRecord(asRecord((await askProbe(probe, this.#endpoint, signal)).body)?.result) ?? {};
       } catch (error) {

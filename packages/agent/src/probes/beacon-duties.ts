@@ -44,6 +44,21 @@ export class BeaconDuties {
     return windows;
   }
 
+  /**
+   * The slots in which they attest, in this epoch and the next. Aggregation keeps an attester busy until its slot ends.
+   * @throws BeaconFailure
+   */
+  async attestations(
+    indices: readonly string[],
+    epoch: number,
+    clock: ChainClock,
+    signal: AbortSignal,
+  ): Promise<DutyWindow[]> {
+    const read = (response: ProbeResponse) => listIn(response).map((duty) => slotWindow(duty, 'attests', clock));
+    const ask = (one: number) => this.#api.ask(`/eth/v1/validator/duties/attester/${one}`, signal, read, indices);
+    return (await Promise.all([ask(epoch), ask(epoch + 1)])).flat();
+  }
+
   async #proposals(
     own: ReadonlySet<string>,
     epoch: number,
@@ -51,12 +66,9 @@ export class BeaconDuties {
     signal: AbortSignal,
   ): Promise<DutyWindow[]> {
     const read = (response: ProbeResponse): DutyWindow[] =>
-      listIn(response).flatMap((duty) => {
-        const [index, slot] = [numberAt(duty, 'validator_index'), numberAt(duty, 'slot')];
-        const from = clock.genesisMs + slot * clock.slotMs;
-        const what = `validator ${index} proposes in slot ${slot}`;
-        return own.has(String(index)) ? [{ from, until: from + clock.slotMs, what }] : [];
-      });
+      listIn(response)
+        .filter((duty) => own.has(String(numberAt(duty, 'validator_index'))))
+        .map((duty) => slotWindow(duty, 'proposes', clock));
     // Every client serves version 1, until it is removed in favor of version 2.
     const first = await this.#api.ask(`/eth/v1/validator/duties/proposer/${epoch}`, signal, (response) =>
       response.status === 404 || response.status === 410 ? null : read(response),
@@ -82,6 +94,12 @@ export class BeaconDuties {
       }));
     return this.#api.ask(`/eth/v1/validator/duties/sync/${epoch}`, signal, read, indices);
   }
+}
+
+function slotWindow(duty: unknown, verb: string, { genesisMs, slotMs }: ChainClock): DutyWindow {
+  const slot = numberAt(duty, 'slot');
+  const from = genesisMs + slot * slotMs;
+  return { from, until: from + slotMs, what: `validator ${numberAt(duty, 'validator_index')} ${verb} in slot ${slot}` };
 }
 
 /**

@@ -44,6 +44,7 @@ export const UPGRADE_ACTION_NAMES = Object.keys(PHASE_OF_ACTION) as readonly Upg
 /** The steps that only some attempts have. */
 const PHASE_OF_OPTIONAL_STEP = {
   drain_node: 'PREPARING',
+  choose_moment: 'PREPARING',
   prepare_checkpoint: 'PREPARING',
   verify_checkpoint: 'PREPARING',
   take_checkpoint: 'MUTATING',

@@ -90,6 +90,8 @@ export class BeaconMock {
         return this.#rewards(epoch, body);
       case `GET /eth/${this.proposerApiVersion}/validator/duties/proposer/{epoch}`:
         return this.#proposerDuties(epoch);
+      case 'POST /eth/v1/validator/duties/attester/{epoch}':
+        return this.#attesterDuties(epoch, body);
       case 'POST /eth/v1/validator/duties/sync/{epoch}':
         return this.#syncDuties(epoch, body);
       default:
@@ -150,6 +152,16 @@ export class BeaconMock {
       const slot = epoch * SLOTS_PER_EPOCH + offset;
       return { ...dutyOf(this.proposers.get(slot) ?? SOMEBODY_ELSE), slot: String(slot) };
     });
+    return [200, { dependent_root: `0x${'0'.repeat(64)}`, execution_optimistic: false, data }];
+  }
+
+  #attesterDuties(epoch: number, body: unknown): JsonAnswer {
+    if (epoch > Math.floor(this.slot / SLOTS_PER_EPOCH) + 1) return problem(400, 'Invalid epoch');
+    if (!areIndices(body)) return problem(400, 'Invalid index');
+    const data = body.map(Number).map((index) => ({
+      ...dutyOf(index),
+      slot: String(epoch * SLOTS_PER_EPOCH + (index % SLOTS_PER_EPOCH)),
+    }));
     return [200, { dependent_root: `0x${'0'.repeat(64)}`, execution_optimistic: false, data }];
   }
 

@@ -19,6 +19,8 @@ export interface ChainParameters {
   readonly depositSeconds?: number;
   /** A validator that misses more than half of this many blocks is jailed. By default, no test lasts that long. */
   readonly signedBlocksWindow?: number;
+  /** The pause after a block; 1500 by default. */
+  readonly commitTimeoutMs?: number;
 }
 
 export interface SdkPlace extends ValidatorPlace {
@@ -63,7 +65,7 @@ export class SdkNetwork {
     for (const place of places) {
       const peers = places.filter(({ name }) => place.peers?.includes(name) ?? name !== place.name);
       const addresses = await Promise.all(peers.map((peer) => network.#peerAddress(peer)));
-      network.validators.push(await network.#configure(place, addresses));
+      network.validators.push(await network.#configure(place, addresses, parameters));
     }
     return network;
   }
@@ -183,7 +185,11 @@ export class SdkNetwork {
     return `${id.slice(0, 40)}@${host}:${p2pPort}`;
   }
 
-  async #configure(place: SdkPlace, peers: readonly string[]): Promise<Validator & SdkPlace> {
+  async #configure(
+    place: SdkPlace,
+    peers: readonly string[],
+    { commitTimeoutMs = 1500 }: ChainParameters,
+  ): Promise<Validator & SdkPlace> {
     const { name, host, p2pPort, rpcPort, metricsPort } = place;
     const settings = [
       ['rpc', 'laddr', `tcp://${host}:${rpcPort}`],
@@ -192,7 +198,7 @@ export class SdkNetwork {
       ['p2p', 'persistent_peers', peers.join(',')],
       ['p2p', 'addr_book_strict', false],
       ['p2p', 'pex', place.peers === undefined],
-      ['consensus', 'timeout_commit', '1500ms'],
+      ['consensus', 'timeout_commit', `${commitTimeoutMs}ms`],
       // Rounds stay short, so that a paused chain continues promptly.
       ['consensus', 'timeout_propose_delta', '0s'],
       ['consensus', 'timeout_prevote_delta', '0s'],

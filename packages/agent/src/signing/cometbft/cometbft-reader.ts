@@ -14,7 +14,7 @@ const BACKFILL = 20;
 /** How long an endpoint that may be of another kind is left alone after an answer that is not CometBFT's. */
 const RECOGNISE_AGAIN_MS = 60_000;
 
-interface Status {
+export interface Status {
   readonly network: string;
   /** Empty on a fork whose full nodes have no key. */
   readonly address: string;
@@ -39,15 +39,23 @@ interface Validator {
  * An `abci_info` probe shows that a node runs CometBFT. With a `status` probe, which other chains have too, or an `rpc`
  * endpoint that no probe uses, the node's answer decides.
  */
-export function cometbftReader({ component, probes }: SigningSource): SigningReader | null {
-  const probeOf = (name: string): Probe | undefined =>
-    probes.find(({ method, path }) => method === name || path === `/${name}`);
+export function cometbftEndpoint({ component, probes }: SigningSource): Endpoint | null {
+  const probeOf = (name: string): Probe | undefined => probes.find((probe) => asks(probe, name));
   // NEAR has a `status` too.
   if (probeOf('network_info')) return null;
   const probe = probeOf('abci_info') ?? probeOf('status') ?? probeOf('net_info');
   if (probe === undefined && probes.some(({ endpoint }) => endpoint === 'rpc')) return null;
-  const endpoint = component.probes.endpoint(probe?.endpoint ?? 'rpc');
-  return endpoint && new CometbftReader(endpoint, component.dataDir, probeOf('abci_info') !== undefined);
+  return component.probes.endpoint(probe?.endpoint ?? 'rpc');
+}
+
+export function cometbftReader(source: SigningSource): SigningReader | null {
+  const endpoint = cometbftEndpoint(source);
+  const isCertain = source.probes.some((probe) => asks(probe, 'abci_info'));
+  return endpoint && new CometbftReader(endpoint, source.component.dataDir, isCertain);
+}
+
+function asks({ method, path }: Probe, name: string): boolean {
+  return method === name || path === `/${name}`;
 }
 
 class CometbftReader implements SigningReader {
@@ -133,7 +141,7 @@ class CometbftReader implements SigningReader {
 }
 
 /** @returns the status, or why there is none */
-function statusOf(result: CallResult): Status | string {
+export function statusOf(result: CallResult): Status | string {
   if (typeof result === 'string') return result;
   const [sync, own] = [asRecord(result.sync_info), asRecord(result.validator_info)];
   const network = asText(asRecord(result.node_info)?.network);

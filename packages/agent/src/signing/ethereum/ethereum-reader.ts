@@ -13,8 +13,16 @@ const NO_KEYS =
   'or list its validators there';
 const NO_BEACON = "attestations can't be read: set endpoints.beacon in agent.yaml to the URL of its beacon node";
 
-/** Reads a component that runs Ethereum validators, or on which agent.yaml says that some depend. */
-export function ethereumReader(source: SigningSource, now: () => number = Date.now): SigningReader | null {
+/** Where a component's validators are listed, and who knows what they do. */
+interface EthereumSigner {
+  readonly keymanagers: ReadonlyMap<string, EndpointConfig>;
+  /** The indices or public keys in agent.yaml. */
+  readonly ids: readonly string[] | null;
+  readonly beacon: BeaconApi | null;
+}
+
+/** Null unless the component runs Ethereum validators, or agent.yaml says that some depend on it. */
+export function ethereumSigner(source: SigningSource): EthereumSigner | null {
   const own = source.component.probes;
   const keymanagers = new Map<string, EndpointConfig>();
   for (const name of own.endpointNames) {
@@ -24,10 +32,17 @@ export function ethereumReader(source: SigningSource, now: () => number = Date.n
   if (keymanagers.size === 0 && !own.isValidatorClient && !own.validators?.length) return null;
   const node = [own, ...source.siblings.map(({ probes }) => probes)];
   const name = source.probes.find(({ path }) => path.startsWith('/eth/v1/node/'))?.endpoint ?? 'beacon';
-  const [beacon] = [...new Set(['beacon', name])].flatMap((one) =>
+  const [beacon = null] = [...new Set(['beacon', name])].flatMap((one) =>
     node.flatMap((probes) => probes.endpoint(one) ?? []).map((found) => new BeaconApi(one, found, BEACON_TIMEOUT_MS)),
   );
-  const ids = node.find(({ validators }) => validators?.length)?.validators;
+  const ids = node.find(({ validators }) => validators?.length)?.validators ?? null;
+  return { keymanagers, ids, beacon };
+}
+
+export function ethereumReader(source: SigningSource, now: () => number = Date.now): SigningReader | null {
+  const signer = ethereumSigner(source);
+  if (signer === null) return null;
+  const { keymanagers, ids, beacon } = signer;
   const reader = new EthereumReader(
     keymanagers.size === 0 ? null : new LoadedKeys(keymanagers, now),
     beacon ? new AttestationWatch(beacon, now) : null,

@@ -65,7 +65,8 @@ export class LoadedKeys {
   }
 }
 
-async function listKeys(endpoints: ReadonlyMap<string, EndpointConfig>): Promise<KeyList> {
+/** @throws ProbeFailure */
+export async function listKeys(endpoints: ReadonlyMap<string, EndpointConfig>): Promise<KeyList> {
   const [stored, remote] = [new Set<string>(), new Set<string>()];
   for (const [name, endpoint] of endpoints) {
     const keystores = await keysAt(name, endpoint, '/eth/v1/keystores', 'validating_pubkey');

@@ -1,5 +1,6 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { Probe, SigningReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { missedInARow } from '@hoodcloud/domain/signing/turns';
 import { describeError } from '../../errors/agent-error.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { cometbftReader } from '../cometbft/cometbft-reader.ts';
@@ -59,6 +60,11 @@ export class SigningWatch {
   constructor(node: Omit<SigningSource, 'probes'>, factories: readonly ReaderFactory[] = READERS) {
     this.#node = node;
     this.#factories = factories;
+  }
+
+  /** Whether it missed its last two turns. A single miss happens to a healthy validator too. */
+  get isMissingTurns(): boolean {
+    return missedInARow(this.#turns.turns) >= 2;
   }
 
   /**

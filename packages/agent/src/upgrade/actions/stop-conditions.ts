@@ -34,6 +34,11 @@ export async function requireMigrationSpace({ freeSpace }: ActionParams): Promis
   });
 }
 
+/** Whether a step waits for the right time to stop, so that nothing slow may follow it. */
+export function timesTheStop(name: UpgradeAction['name']): boolean {
+  return name === 'choose_moment' || hookPointOf(name) === 'duty';
+}
+
 /**
  * Makes the stop wait until the install can follow at once. The caller must call `unlockInstaller` when the attempt ends.
  * @param due ends the wait
@@ -42,7 +47,7 @@ export function withInstallReady(
   actions: readonly UpgradeAction[],
   due: AbortSignal | undefined,
 ): readonly UpgradeAction[] {
-  const duties = actions.filter(({ name }) => hookPointOf(name) === 'duty');
+  const duties = actions.filter(({ name }) => timesTheStop(name));
   const prepare = async (params: ActionParams): Promise<void> => {
     const { runtime, backupDir, budgets } = params;
     if (!params.atFork && !(await isStopUnderWay(params))) {

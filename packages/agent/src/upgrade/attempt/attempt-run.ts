@@ -12,6 +12,7 @@ import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
 import { actionsOfConfirmation, actionsWith, givingWay, undoableActions } from '../actions/action-list.ts';
 import { dependsOnDataDir, withCheckpoint } from '../actions/checkpoint-actions.ts';
+import { withChosenMoment } from '../actions/choose-moment.ts';
 import { withInstallReady } from '../actions/stop-conditions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
@@ -62,7 +63,9 @@ export async function runAttempt(
     log.error({ err: error, attempt: record.attemptId }, 'the record could not be written');
   const adapted = await adapterOfActions(component, record, request);
   const actions =
-    way === 'upgrade' ? givingWay(adapted(actionsWith(request.hooks)), due) : actionsOfConfirmation(request.hooks);
+    way === 'upgrade'
+      ? givingWay(withChosenMoment(adapted(actionsWith(request.hooks)), { component, record, request, log, now }), due)
+      : actionsOfConfirmation(request.hooks);
   const params = { ...(await paramsOfAttempt(environment, component, record, request)), atFork: request.isFork };
   const { hooks } = request;
   const execution: Execution = {

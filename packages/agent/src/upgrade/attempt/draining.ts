@@ -1,7 +1,8 @@
 import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
-import { hookPointOf, hookStepName, isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
+import { hookStepName, isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
+import { timesTheStop } from '../actions/stop-conditions.ts';
 import { runVendorCommand, vendorHookAction } from '../actions/vendor-hook.ts';
 import type { UpgradeAction } from '../executor/action.ts';
 import { type Execution, type ExecutionOutcome, execute } from '../executor/executor.ts';
@@ -91,7 +92,7 @@ export class Draining {
     await this.putBack().catch((error: unknown) => this.#warn(error));
   }
 
-  /** The drain comes before the duty checks, so that their answer still holds at the stop. */
+  /** The drain comes before the steps that choose when to stop, so that their answer still holds at the stop. */
   #withDrain(actions: readonly UpgradeAction[]): readonly UpgradeAction[] {
     const { rotation, due } = this.#options;
     if (rotation?.drainMs == null) return actions;
@@ -110,7 +111,7 @@ export class Draining {
       },
       compensate: async () => undefined, // the hold ends with the execution
     };
-    const index = actions.findIndex(({ name }) => name === 'stop_node' || hookPointOf(name) === 'duty');
+    const index = actions.findIndex(({ name }) => name === 'stop_node' || timesTheStop(name));
     return actions.toSpliced(index, 0, drain);
   }
 

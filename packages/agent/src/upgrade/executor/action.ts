@@ -1,4 +1,4 @@
-import type { HealthProbes } from '@hoodcloud/contracts/wire/agent-v1';
+import type { HealthProbes, Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
@@ -185,4 +185,17 @@ export interface Component {
   readonly probes?: ComponentProbes;
   /** Compares its service with agent.yaml; absent where they cannot differ. */
   readonly hostDifferences?: ActionParams['hostDifferences'];
+  /** Chosen by the profile's probes; null if one moment is as good as another. */
+  readonly momentWait?: (probes: readonly Probe[]) => MomentWait | null;
+}
+
+/** Resolves when the node should be stopped. It rejects if the node cannot be read, or when the signal aborts. */
+export type MomentWait = (waiting: MomentWaiting) => Promise<void>;
+
+export interface MomentWaiting {
+  readonly signal: AbortSignal;
+  /** The time until the signal aborts at the latest. */
+  readonly leftMs: () => number;
+  /** Shows what is awaited, such as `it has proposed block 7`. It may be called at every poll. */
+  readonly report: (event: string) => void;
 }
