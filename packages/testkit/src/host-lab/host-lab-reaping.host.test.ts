@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createLab, hostsAvailable } from './host-lab.ts';
 
@@ -24,7 +25,9 @@ describe.skipIf(!hostsAvailable())('host lab of a killed run', () => {
 
   it('is removed with its running hosts by the next lab', async () => {
     const owner = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', OWNER, base]);
-    const [line] = await once(owner.stdout, 'data');
+    const errors = text(owner.stderr);
+    const [line] = await Promise.race([once(owner.stdout, 'data'), once(owner.stdout, 'end')]);
+    if (line === undefined) throw new Error(`the lab's owner ended early: ${await errors}`);
     const left = JSON.parse(String(line));
     owner.kill('SIGKILL');
     await once(owner, 'exit');

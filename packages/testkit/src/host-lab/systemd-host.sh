@@ -42,11 +42,14 @@ initpid() {
   p=$(cat "$H/init.pid" 2>/dev/null) && [ -n "$p" ] && grep -q "/$LAB_BR-$NAME\(/\|$\)" "/proc/$p/cgroup" 2>/dev/null &&
     st=$(cat "/proc/$p/stat" 2>/dev/null) && st=${st##*) } && [ "${st:0:1}" != Z ] && echo "$p"
 }
-# The host's supervisor; a zombie has no command line, so it counts as gone.
-superpid() {
-  local p
-  p=$(cat "$H/super.pid" 2>/dev/null) && { tr '\0' ' ' <"/proc/$p/cmdline"; } 2>/dev/null | grep -q "__super $NAME " && echo "$p"
+# A process is known by its pid and start time. Its command line would not do: that reads as empty during an exec.
+starttime() { local st; st=$(cat "/proc/$1/stat" 2>/dev/null) || return 0; st=${st##*) }; set -- $st; [ "$1" = Z ] || echo "${20}"; }
+remember() { echo "$1 $(starttime "$1")" >"$2"; } # PID FILE
+alive() { # FILE: prints the pid if that very process still runs
+  local pid started
+  { read -r pid started <"$1"; } 2>/dev/null && [ -n "$started" ] && [ "$(starttime "$pid")" = "$started" ] && echo "$pid"
 }
+superpid() { alive "$H/super.pid"; }
 inside() {
   local p
   p=$(initpid) || die "host '$NAME' is not running"
@@ -125,22 +128,21 @@ rmnet() {
 start() {
   mkdir -p "$CG"; rm -f "$H/init.pid"
   setsid nsenter "--net=/run/netns/$NS" "$SELF" __super "$NAME" </dev/null >>"$H/console.log" 2>&1 9>&- &
-  echo $! >"$H/super.pid"
-  local i
-  for ((i = 0; i < 3000; i++)); do superpid >/dev/null && break; sleep 0.01; done # until it has exec'ed
+  remember $! "$H/super.pid"
   waitboot
 }
 waitboot() { # [OLDPID]: until a PID 1 other than OLDPID has finished booting
-  local old=${1:-} p s i
-  for ((i = 0; i < 3000; i++)); do
+  local old=${1:-} p s end=$((SECONDS + 180))
+  while [ $SECONDS -lt $end ]; do
     superpid >/dev/null || { cat "$H/console.log" >&2; die "host '$NAME' died while booting"; }
     if p=$(initpid) && [ "$p" != "$old" ] && [ -S "/proc/$p/root/run/systemd/private" ]; then
-      s=$(inside systemctl is-system-running --wait 2>/dev/null) || true
+      # A wait that misses the end of the boot would last for ever, so it is cut off and begun again.
+      s=$(inside timeout 10 systemctl is-system-running --wait 2>/dev/null) || true
       case $s in running | degraded) return 0 ;; esac
     fi
     sleep 0.02
   done
-  die "host '$NAME' did not boot within 60 s; its console is $H/console.log"
+  die "host '$NAME' did not boot within 180 s; its console is $H/console.log"
 }
 __super() { # boots again when the host asks for a reboot
   trap '' HUP INT
@@ -232,24 +234,19 @@ clean() {
 }
 
 # A lab is one /24 of 198.18.0.0/15, the range kept for benchmarks (RFC 2544), and the folder BASE/SLOT with its owner.
-alive() { # OWNERFILE: does the very process still run (pid and start time)
-  local pid started
-  read -r pid started <"$1" 2>/dev/null && [ "$(starttime "$pid")" = "$started" ]
-}
-starttime() { local st; st=$(cat "/proc/$1/stat" 2>/dev/null) || return 0; st=${st##*) }; set -- $st; [ "$1" = Z ] || echo "${20}"; }
 slotvars() { LAB_DIR=$1/$2 LAB_NET=198.$((18 + $2 / 256)).$(($2 % 256)) LAB_BR=hl$2; settings; }
 claim() {
   local base=$1 owner=$2 slot d
   mkdir -p "$base"; exec 8>"$base/lock"; flock 8
   for d in "$base"/*/; do
     [ -d "$d" ] || continue
-    alive "$d/owner" || { slotvars "$base" "$(basename "$d")"; clean >&2 8>&-; }
+    alive "$d/owner" >/dev/null || { slotvars "$base" "$(basename "$d")"; clean >&2 8>&-; }
   done
   for ((slot = 1; slot < 512; slot++)); do
     slotvars "$base" $slot
     # The namespace is the claim: its name is taken atomically, also against labs with another base folder.
     if [ ! -e "$LAB_DIR" ] && ip netns add "$SW" 2>/dev/null; then
-      mkdir "$LAB_DIR"; echo "$owner $(starttime "$owner")" >"$LAB_DIR/owner"
+      mkdir "$LAB_DIR"; remember "$owner" "$LAB_DIR/owner"
       printf 'LAB_DIR=%s\nLAB_NET=%s\nLAB_BR=%s\n' "$LAB_DIR" "$LAB_NET" "$LAB_BR"
       return 0
     fi
