@@ -2,6 +2,7 @@ import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
 import { GITHUB_API_URL, GithubReleases } from '@hoodcloud/contracts/releases/github-releases';
 import { ReleaseError, type ReleaseErrorCode } from '@hoodcloud/contracts/releases/release-error';
 import type { ReleaseAccess } from '@hoodcloud/contracts/releases/release-question';
+import { NO_TLS } from '@hoodcloud/domain/network/network-error';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
@@ -133,5 +134,7 @@ const NEXT: Readonly<Record<ReleaseErrorCode, string>> = {
 
 /** A failure to find a release as the CLI reports it. Other errors are returned as they are. */
 export function asCliError(error: unknown): unknown {
-  return error instanceof ReleaseError ? new CliError(error.message, { next: NEXT[error.code], cause: error }) : error;
+  if (!(error instanceof ReleaseError)) return error;
+  const next = error.message.includes(NO_TLS) ? 'for a registry without TLS, add --allow-http' : NEXT[error.code];
+  return new CliError(error.message, { next, cause: error });
 }
