@@ -5,13 +5,14 @@ import { oneLine } from '@hoodcloud/domain/text/printable';
 interface WithReasons {
   readonly why: readonly ReasonView[];
   readonly status_reason?: ReasonView | null;
+  readonly legal_controls?: readonly string[];
 }
 
 /** Renders the waiting reasons and the next step, omitting the reason that is already shown as the status reason. */
-export function reasonLines({ why, status_reason: shown = null }: WithReasons): string {
+export function reasonLines({ why, status_reason: shown = null, legal_controls }: WithReasons): string {
   const lines = why
     .filter(({ sentence }) => sentence !== shown?.sentence)
     .map(({ sentence }) => `${oneLine(sentence)}\n`);
-  const next = nextStep(why);
+  const next = nextStep(why, legal_controls);
   return lines.join('') + (next === null ? '' : `What to do: ${next}\n`);
 }

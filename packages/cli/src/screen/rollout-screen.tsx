@@ -65,7 +65,7 @@ export function RolloutScreen({ store, colours, onLeave, onSight, size }: Rollou
 function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[], width: number): ScreenParts {
   const { rollout, nodes, events, trouble, now } = state;
   if (rollout === null) return { head: [line(trouble ?? 'Loading the rollout …')], count: 0, rows: () => [], foot: [] };
-  const next = nextStep(rollout.why);
+  const next = nextStep(rollout.why, rollout.legal_controls);
   // Signatures from before a halt or a lost connection say nothing about now.
   const isCurrent = trouble === null && rollout.fork?.phase !== 'halted';
   const head = [

@@ -7,12 +7,17 @@ it('keeps watching while a paused rollout has upgrades in progress', () => {
 });
 
 it('says why a rollout paused itself and which command is next', () => {
-  const paused = rolloutView({ status: 'paused', status_reason: reasonView('canary_failed', { node: 'validator-3' }) });
+  const paused = rolloutView({
+    status: 'paused',
+    status_reason: reasonView('canary_failed', { node: 'validator-3' }),
+    legal_controls: ['cancel', 'resume'],
+  });
   expect(outcomeOf(paused)).toEqual({
     exitCode: 3,
     sentence: 'Paused. A canary failed: validator-3.',
-    next: `hoodctl rollout nodes ${ROLLOUT_ID}   (see why, then rollback, cancel or resume)`,
+    next: `hoodctl rollout nodes ${ROLLOUT_ID}   (see why, then cancel or resume)`,
   });
+  expect(outcomeOf({ ...paused, legal_controls: ['rollback'] })?.next).toContain('then rollback, cancel or resume');
 });
 
 it('a completed rollout says how long its nodes stay watched, and which failed after the check', () => {

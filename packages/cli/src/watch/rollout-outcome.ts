@@ -16,12 +16,13 @@ export interface WatchEnd {
 
 /** The outcome if the rollout has finished or needs an operator; null while it is still progressing. */
 export function outcomeOf(
-  rollout: RolloutView & Partial<Pick<RolloutDetail, 'in_flight_nodes' | 'why'>>,
+  rollout: RolloutView & Partial<Pick<RolloutDetail, 'in_flight_nodes' | 'why' | 'legal_controls'>>,
 ): WatchEnd | null {
   // Until a requested rollback begins, the status is still that of the upgrade.
   if (rollout.why?.some(({ code }) => code === 'rollback_by_operator')) return null;
   const why = rollout.status_reason ? ` ${rollout.status_reason.sentence}` : '';
   const order = (command: string) => `hoodctl rollout ${command} ${rollout.id}`;
+  const rollback = (rollout.legal_controls?.includes('rollback') ?? true) ? 'rollback, ' : '';
   switch (rollout.status) {
     case 'completed': {
       const next = rollout.status_reason?.params.not_upgraded === undefined ? null : `${order('retry')} NODE`;
@@ -44,8 +45,8 @@ export function outcomeOf(
           rollout.status_reason?.code === 'rollback_failed'
             ? `${order('logs')} NODE   (then retry, resume or cancel)`
             : rollout.status_reason?.code === 'paused_by_operator'
-              ? `${order('resume')}   (or cancel, rollback)`
-              : `${order('nodes')}   (see why, then rollback, cancel or resume)`,
+              ? `${order('resume')}   (or ${rollback}cancel)`
+              : `${order('nodes')}   (see why, then ${rollback}cancel or resume)`,
       };
     case 'running': {
       const approval = rollout.waiting?.reasons.find(({ code }) => asksForApproval(code));

@@ -4,6 +4,8 @@ import { attemptStatusText } from './view-text.ts';
 /** The kinds whose own name does not tell an operator what happened. */
 const KIND_TEXTS: Partial<Record<EventView['kind'], string>> = {
   rollout_progress: 'node counts updated',
+  rollout_plan_saved: 'plan saved',
+  rollout_plan_started: 'plan started',
   rollback_initiated: 'rollback started',
   group_rollback_initiated: 'group rollback started',
   group_partial: 'group ended with only some components upgraded',

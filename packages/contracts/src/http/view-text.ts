@@ -111,9 +111,12 @@ export function nodeMessagesOf({ why, regression }: RolloutNodeView): string {
   return regression?.sentence ?? messagesOf(why);
 }
 
-/** What an operator can do about these reasons; null if no action is needed. */
-export function nextStep(reasons: readonly ReasonView[]): string | null {
-  const steps = reasons.flatMap(({ code }) => nextStepOf(code) ?? []);
+/**
+ * What an operator can do about these reasons; null if no action is needed.
+ * @param controls those that the rollout or group accepts now
+ */
+export function nextStep(reasons: readonly ReasonView[], controls?: readonly string[]): string | null {
+  const steps = reasons.flatMap(({ code }) => nextStepOf(code, controls?.includes('rollback')) ?? []);
   return steps.find((step) => !step.startsWith('Nothing')) ?? null;
 }
 

@@ -4,13 +4,20 @@ import type { ReactNode } from 'react';
 
 const RANK = { info: 0, warning: 1, critical: 2 } as const;
 
+interface WhyProps {
+  readonly title: string;
+  readonly reasons: readonly ReasonView[];
+  /** Those that the rollout accepts now. */
+  readonly controls?: readonly string[];
+}
+
 /** Shows a list of reasons and the suggested next step. */
-export function Why({ title, reasons }: { readonly title: string; readonly reasons: readonly ReasonView[] }) {
+export function Why({ title, reasons, controls }: WhyProps) {
   const worst = reasons.reduce(
     (worst, { severity }) => (RANK[severity] > RANK[worst] ? severity : worst),
     'info' as ReasonView['severity'],
   );
-  const next = nextStep(reasons);
+  const next = nextStep(reasons, controls);
   return (
     <ReasonMessages title={title} severity={worst} of={[...new Set(reasons.map(({ sentence }) => sentence))]}>
       {next !== null && <div className="next">What to do: {next}</div>}

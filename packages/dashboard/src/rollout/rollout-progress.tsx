@@ -43,7 +43,11 @@ export function RolloutProgress({ rollout }: { readonly rollout: RolloutDetail }
           <StackedBar parts={parts} />
           <BarLegend parts={parts} />
         </div>
-        <Why title={rollout.status === 'running' ? 'Now' : 'Reason'} reasons={rollout.why} />
+        <Why
+          title={rollout.status === 'running' ? 'Now' : 'Reason'}
+          reasons={rollout.why}
+          controls={rollout.legal_controls}
+        />
       </Panel>
       <Panel title="Batches">
         <Loaded query={batches} what="the batches">

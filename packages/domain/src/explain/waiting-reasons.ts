@@ -20,6 +20,8 @@ interface WaitingReason {
   readonly from: WaitingSource;
   /** What the operator should do. It starts with "Nothing" when no action is needed, and clients rely on that. */
   readonly next: string;
+  /** What to do instead if the rollout cannot be rolled back, as when no node has succeeded. */
+  readonly withoutRollback?: string;
 }
 
 const NOTHING = 'Nothing: it continues automatically.';
@@ -28,10 +30,15 @@ const RETRY_SKIPPED = 'If the node should be upgraded, fix the cause and retry i
 const CHECK_HOST = 'Check the host: its agent is down or cannot reach the gateway.';
 const CHECK_NODE = "Read the node's log. If the health check times out, the upgrade is rolled back automatically.";
 const READ_NODE_LOG = "Read the node's log.";
-const INVESTIGATE =
-  'See why they failed (hoodctl rollout logs), then roll back or cancel. Resume only if the release is not the cause.';
-const CANARY =
-  'See what happened to the canary (hoodctl rollout nodes), then cancel or roll back. Resume only if the release is not the cause.';
+const RESUME = 'Resume only if the release is not the cause.';
+const INVESTIGATE = {
+  next: `See why they failed (hoodctl rollout logs), then roll back or cancel. ${RESUME}`,
+  withoutRollback: `See why they failed (hoodctl rollout logs), then cancel. ${RESUME}`,
+};
+const CANARY = {
+  next: `See what happened to the canary (hoodctl rollout nodes), then cancel or roll back. ${RESUME}`,
+  withoutRollback: `See what happened to the canary (hoodctl rollout nodes), then cancel. ${RESUME}`,
+};
 const COMPONENT = "Check that component's rollout.";
 
 /**
@@ -46,7 +53,11 @@ export const WAITING_REASONS = {
   paused_by_operator: { from: 'control', next: 'Ask whoever paused it, then resume it.' },
   pausing: { from: 'control', next: NOTHING },
   canceling: { from: 'control', next: NOTHING },
-  canceled_by_operator: { from: 'control', next: 'Create another rollout for the remaining nodes, or roll back.' },
+  canceled_by_operator: {
+    from: 'control',
+    next: 'Create another rollout for the remaining nodes, or roll back.',
+    withoutRollback: 'Start a new upgrade when you have a release to install (hoodctl upgrade).',
+  },
   rollback_draining: { from: 'control', next: NOTHING },
   rollback_by_operator: { from: 'control', next: NOTHING },
   retry_by_operator: { from: 'control', next: NOTHING },
@@ -75,9 +86,9 @@ export const WAITING_REASONS = {
   canary_observation: { from: 'batches', next: NOTHING },
   waiting_for_approval: { from: 'batches', next: 'Check the canaries, then approve (hoodctl rollout approve).' },
   second_person_needed: { from: 'batches', next: 'Ask a colleague to approve it with a key of their own.' },
-  canary_failed: { from: 'batches', next: CANARY },
-  canary_not_proven: { from: 'batches', next: CANARY },
-  canary_unhealthy: { from: 'batches', next: CANARY },
+  canary_failed: { from: 'batches', ...CANARY },
+  canary_not_proven: { from: 'batches', ...CANARY },
+  canary_unhealthy: { from: 'batches', ...CANARY },
   // gates
   max_in_flight_reached: { from: 'gate', next: NOTHING },
   quorum_at_risk: {
@@ -183,9 +194,9 @@ export const WAITING_REASONS = {
     next: "Read the node's log. Roll back (hoodctl rollout rollback), or resume if the release is not the cause.",
   },
   // limits
-  failure_threshold_exceeded: { from: 'limit', next: INVESTIGATE },
-  failure_class_limit: { from: 'limit', next: INVESTIGATE },
-  max_failures_exceeded: { from: 'limit', next: INVESTIGATE },
+  failure_threshold_exceeded: { from: 'limit', ...INVESTIGATE },
+  failure_class_limit: { from: 'limit', ...INVESTIGATE },
+  max_failures_exceeded: { from: 'limit', ...INVESTIGATE },
   // the command
   command_being_made: { from: 'command', next: 'Nothing; if this persists, check that a worker is running.' },
   command_undelivered: { from: 'command', next: CHECK_HOST },
@@ -367,8 +378,10 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
 };
 
 /** The next step for a reason; null when the code comes from a newer server or appears only in the history. */
-export function nextStepOf(code: string): string | null {
-  return Object.hasOwn(WAITING_REASONS, code) ? WAITING_REASONS[code as WaitingReasonCode].next : null;
+export function nextStepOf(code: string, canRollBack = true): string | null {
+  if (!Object.hasOwn(WAITING_REASONS, code)) return null;
+  const { next, withoutRollback = next }: WaitingReason = WAITING_REASONS[code as WaitingReasonCode];
+  return canRollBack ? next : withoutRollback;
 }
 
 /** Whether the reason can explain a wait. */
