@@ -143,7 +143,7 @@ export const upcomingUpgradeSchema = z
       })
       .optional()
       .describe('Present for a fork at a height. No rollout installs this release, or a later one, before the height.'),
-    problems: z.array(problemSchema).describe('What is wrong with the draft or the manifests.'),
+    problems: z.array(problemSchema).describe('What is wrong with the draft, the manifests or the nodes of a fork.'),
     manifests: z
       .array(
         z.object({

@@ -1,3 +1,4 @@
+import { needsNewBinary } from '@hoodcloud/domain/fork/wrong-release';
 import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -45,7 +46,8 @@ export async function knownAs(
      group by 1 order by 1`.execute(db);
   // A release that changes configs may keep the running file, but not take a node back to one that it has left.
   const keepsFile = rows.some(({ isKept }) => isKept) && !rows.some(({ wasLeft }) => wasLeft);
-  if (keepsFile && configChanges.length + countHostEdits(upgrade) > 0) return [];
+  if (keepsFile && !needsNewBinary(upgrade.fork?.plan ?? null, configChanges.length + countHostEdits(upgrade) > 0))
+    return [];
   const versions = rows.flatMap(({ version }) => version ?? []);
   // Names that cannot be compared, such as a tag and a version number, may mean one release.
   return versions.every((version) => compareVersions(version, target, scheme)) ? versions : [];

@@ -1,5 +1,6 @@
 import { isPermanentError, permanentStageError } from '@hoodcloud/domain/attempt/failure-class';
 import type { StageGoal, StageState } from '@hoodcloud/domain/fork/staging';
+import { contradictingVersion, SAME_BINARY } from '@hoodcloud/domain/fork/wrong-release';
 import type { OperationOutcome, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { sql } from 'kysely';
 import { markResultsTaken } from '../commands/command-store.ts';
@@ -24,6 +25,10 @@ interface StagingResult {
   readonly state: StageState | null;
   /** This is the latest staging command sent to the node. */
   readonly isLatest: boolean;
+  readonly version: string;
+  readonly trialOutput: string | null;
+  /** The binary that is staged for a plan is the one that runs. Agents before 0.3.0 do not refuse that. */
+  readonly isOldBinary: boolean | null;
 }
 
 /** Writes staging results to the node rows and wakes the rollouts that may be waiting for them. */
@@ -46,8 +51,11 @@ async function untaken(tx: Db): Promise<StagingResult[]> {
            c.result ->> 'error_message' as "errorMessage", n.id as "rowId",
            coalesce((select distinct coalesce(other.leader_id, other.id) from rollouts own join rollouts other using (group_id)
                       where own.id = c.rollout_id and other.status = 'running'), c.rollout_id) as "waitingId",
-           n.stage_goal as goal, n.stage_state as state, n.stage_command_id is not distinct from c.id as "isLatest"
-      from agent_commands c join rollout_nodes n on n.id = c.rollout_node_id
+           n.stage_goal as goal, n.stage_state as state, n.stage_command_id is not distinct from c.id as "isLatest",
+           r.target_version as version, c.result ->> 'trial_output' as "trialOutput",
+           r.activation = 'plan'
+             and nullif(c.result ->> 'installed_checksum', '') = c.result ->> 'running_checksum' as "isOldBinary"
+      from agent_commands c join rollout_nodes n on n.id = c.rollout_node_id join rollouts r on r.id = n.rollout_id
      where c.operation in ('STAGE', 'UNSTAGE') and c.ended_at is not null and c.result_taken_at is null
      order by c.ended_at
      limit ${AT_ONCE}
@@ -55,10 +63,11 @@ async function untaken(tx: Db): Promise<StagingResult[]> {
   return rows;
 }
 
-function stageResultOf({ operation, outcome, errorCode, errorMessage, goal, state }: StagingResult): StageResult {
+function stageResultOf(result: StagingResult): StageResult {
+  const { operation, outcome, errorCode, errorMessage, goal, state } = result;
   if (outcome === 'completed') {
     if (operation === 'UNSTAGE') return { state: 'unstaged', error: null };
-    return { state: goal === 'armed' ? 'armed' : 'staged', error: null };
+    return goal === 'armed' ? { state: 'armed', error: doubtOf(result) } : { state: 'staged', error: null };
   }
   if (errorCode === 'already_begun') return { state: 'activated', error: null };
   if (outcome === null && (operation === 'UNSTAGE' || state === 'armed')) return { error: NO_ANSWER };
@@ -69,6 +78,13 @@ function stageResultOf({ operation, outcome, errorCode, errorMessage, goal, stat
   }
   // An agent without staging support has nothing staged, and one whose attempt has started has nothing to unstage.
   return { state: 'unstaged', error: errorMessage };
+}
+
+/** A binary may only misname itself, and a node that is not armed is certain to halt. So a doubt does not disarm it. */
+function doubtOf({ isOldBinary, trialOutput, version }: StagingResult): string | null {
+  if (isOldBinary) return SAME_BINARY;
+  const printed = contradictingVersion(trialOutput ?? '', version);
+  return printed && `the staged binary says that it is ${printed}, not ${version}`;
 }
 
 function whyNotReady(outcome: OperationOutcome | null, code: string | null, message: string | null): string {

@@ -52,7 +52,7 @@ export async function loadArmingGaps(db: Db, chains: ChainLimits, upgrade: Upcom
     const online = !isBack || isOnline(node.heartbeatAt, new Date(now));
     return armingGapOf({ name: node.name, online, isThrough, rows }, now) ?? [];
   });
-  if (gaps.length === 0 && isBack) gaps.push(...(await gapsOnTheWay(db, chains, upgrade)));
+  if (gaps.length === 0 && isBack && upgrade.prepared) gaps.push(...(await gapsOnTheWay(db, chains, upgrade)));
   return {
     gaps: gaps.sort((one, other) => Number(one.brokeAt === null) - Number(other.brokeAt === null)),
     startedAt: Math.max(...rollouts.map(({ started_at, created_at }) => (started_at ?? created_at).getTime())),

@@ -74,6 +74,7 @@ const AGENT_ERROR_CLASSES = {
   member_missing: 'artifact',
   not_executable: 'artifact',
   payload_too_large: 'artifact',
+  same_binary: 'artifact',
   signature_invalid: 'artifact',
   signature_missing: 'artifact',
   signature_unsupported: 'artifact',

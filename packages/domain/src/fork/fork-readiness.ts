@@ -251,7 +251,10 @@ const NAMED_NODES = 3;
 
 /** The nodes' problems as one sentence; empty if there is none. Of many, each problem is named with its first node. */
 export function problemsText(nodes: readonly JudgedForkNode[]): string {
-  const troubled = nodes.flatMap(({ name, problem }) => (problem === null ? [] : [{ name, problem }]));
+  const troubled = nodes.flatMap(({ name, problem, stageError }) => {
+    if (problem === null) return [];
+    return { name, problem: problem === 'armed_with_error' ? `is armed, but ${stageError}` : FORK_PROBLEMS[problem] };
+  });
   if (troubled.length === 0) return '';
   const groups =
     troubled.length <= NAMED_NODES
@@ -261,7 +264,7 @@ export function problemsText(nodes: readonly JudgedForkNode[]): string {
           return { name: alike[0]?.name, problem, count: alike.length };
         });
   const texts = groups.map(({ name, problem, count }) => {
-    return `${name}${count > 1 ? ` (like ${count - 1} more)` : ''} ${FORK_PROBLEMS[problem]}`;
+    return `${name}${count > 1 ? ` (like ${count - 1} more)` : ''} ${problem}`;
   });
   const rest = groups.reduce((left, { count }) => left - count, troubled.length);
   return `${[...texts, ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ')}.`;

@@ -48,14 +48,15 @@ const EXPORT = 'run=$(command -v setpriv); while [ "$1" != -- ]; do export "$1";
 /**
  * Runs the new binary briefly before the node is stopped, as the service's user, without privileges and in an empty home
  * directory. Where the host can isolate it, it has no network and no keys. It is killed at the timeout.
+ * @returns what it printed; null unless it exited with 0
  * @throws RuntimeError `not_executable` with the binary's output; `dry_start_failed` if the chain's dry start fails
  */
-export async function requireStarts(dryStart: DryStart): Promise<void> {
+export async function requireStarts(dryStart: DryStart): Promise<string | null> {
   const { wanted, signal } = dryStart;
   const isolation = await findIsolation(signal);
   const answer = await (isolation === null ? answerOnTheHost(dryStart) : isolatedAnswer(isolation, dryStart));
   signal.throwIfAborted();
-  if (dryStart.identity.guessed && answer.code === 126) return; // a guessed user may simply lack permission
+  if (dryStart.identity.guessed && answer.code === 126) return null; // a guessed user may simply lack permission
   const error = dryStartError(answer, wanted);
   if (error?.code === 'dry_start_failed' && isolation !== null) {
     throw new RuntimeError(
@@ -64,6 +65,7 @@ export async function requireStarts(dryStart: DryStart): Promise<void> {
     );
   }
   if (error !== null) throw error;
+  return answer.code === 0 ? answer.output : null;
 }
 
 /** What a binary prints in a trial run; null if it fails. */

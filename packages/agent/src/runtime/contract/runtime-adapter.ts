@@ -123,9 +123,10 @@ export interface RuntimeAdapter {
 
   /**
    * Checks the checksum, the platform and that it can run, before the stop. Safe to repeat.
+   * @param onOutput gets what the new binary printed, if its trial run exited with 0
    * @throws RuntimeError `checksum_mismatch`, `wrong_platform`, `not_executable`
    */
-  verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void>;
+  verifyArtifact(handle: ArtifactHandle, signal: AbortSignal, onOutput?: (text: string) => void): Promise<void>;
 
   /** Whether the installed artifact has this checksum. */
   isArtifactInstalled(installedChecksum: string): Promise<boolean>;

@@ -143,9 +143,10 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     return [await this.#single.downloadPath(artifact), ...this.#stagingDirectories(artifact)];
   }
 
-  async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<void> {
+  async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal, onOutput?: (text: string) => void): Promise<void> {
     const trial = await this.#kind(handle).verify(handle, signal);
-    await tryRelease(trial, handle.artifact, this.#settings, await this.serviceProcess(), signal);
+    const output = await tryRelease(trial, handle.artifact, this.#settings, await this.serviceProcess(), signal);
+    if (output !== null) onOutput?.(output);
   }
 
   /** The inventory is compared first, so that the usual answer during the downtime does not depend on its length. */

@@ -15,6 +15,7 @@ import type { ReleaseSettings, Trial } from './release-kind.ts';
 /**
  * Runs a release that is not installed yet, as the service's user and with the release's own libraries.
  * @param pid the service's main process; null when none runs
+ * @returns what it printed; null unless it exited with 0
  * @throws RuntimeError `not_executable`, `dry_start_failed`
  */
 export async function tryRelease(
@@ -23,22 +24,27 @@ export async function tryRelease(
   settings: ReleaseSettings,
   pid: number | null,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string | null> {
   const service = (pid === null ? null : await identityOfProcess(pid)) ?? (await ownerOf(trial.binary));
-  const run = async (path: string, loaderEnv: ServiceIdentity['loaderEnv'], directory?: string): Promise<void> => {
+  const run = async (
+    path: string,
+    loaderEnv: ServiceIdentity['loaderEnv'],
+    directory?: string,
+  ): Promise<string | null> => {
     const isScript = (await programType(path)) === 'script';
     const identity = { ...service, loaderEnv: { ...(isScript && service.interpreterEnv), ...loaderEnv } };
     const releaseDirs = directory === undefined ? [] : [directory];
-    await requireStarts({ path, wanted: dryStart ?? null, identity, releaseDirs, node: settings, signal });
+    return requireStarts({ path, wanted: dryStart ?? null, identity, releaseDirs, node: settings, signal });
   };
   try {
-    await run(trial.binary, loaderEnvOf(trial, service.loaderEnv), trial.tree ?? trial.roots?.trial);
+    return await run(trial.binary, loaderEnvOf(trial, service.loaderEnv), trial.tree ?? trial.roots?.trial);
   } catch (error) {
     if (!isNotExecutable(error) || service.guessed || (await findIsolation(signal)) === null) throw error;
     // A start script may call a program that the trial run cannot see. Then the running release fails here too.
     const installed = resolveLinks(settings.installPath);
     const directory = trial.roots?.installed ?? (trial.tree === undefined ? undefined : dirname(dirname(installed)));
     if (!(await run(installed, service.loaderEnv, directory).then(() => false, isNotExecutable))) throw error;
+    return null;
   }
 }
 

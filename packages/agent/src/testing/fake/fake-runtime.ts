@@ -141,9 +141,10 @@ export class FakeRuntime implements RuntimeAdapter {
     this.#host.acquired = null;
   }
 
-  async verifyArtifact(handle: ArtifactHandle): Promise<void> {
+  async verifyArtifact(handle: ArtifactHandle, _: AbortSignal, onOutput?: (text: string) => void): Promise<void> {
     this.#beforeCall('verifyArtifact');
     if (this.#host.acquired !== handle.installedChecksum) throw new RuntimeError('checksum_mismatch', 'it changed');
+    onOutput?.(`built as ${handle.installedChecksum}`);
   }
 
   async isArtifactInstalled(installedChecksum: string): Promise<boolean> {

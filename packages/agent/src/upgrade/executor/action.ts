@@ -111,6 +111,8 @@ export interface ActionParams {
   /** Aborts at the action's timeout. */
   readonly signal: AbortSignal;
   readonly onProgress: (progressPct: number, note: string) => void;
+  /** Gets what the new binary printed in its trial run. */
+  readonly onTrialOutput?: (text: string) => void;
   /** Adds a fact about the undo to the attempt's error message. */
   readonly noteUndo?: (note: string) => void;
 }

@@ -18,6 +18,8 @@ export interface StagedCommand {
   readonly payload: JsonValue;
   /** `sha256:<hex>` of what was acquired: an archive's member is found again by it. */
   readonly installedChecksum: string;
+  /** The start of what the binary printed in its trial run. Under Cosmovisor, a renewal does not run it again. */
+  readonly trialOutput?: string;
   /** Whether the node was running when it was staged. If so, it is started again after it stops at the height. */
   readonly wantedRunning: boolean;
   /** An earlier attempt has swapped the node for the same fork. */

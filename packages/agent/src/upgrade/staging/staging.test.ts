@@ -306,3 +306,27 @@ test.each([
   await ended;
   metrics.close();
 });
+
+test('a fork is not armed with the binary that the node already has', async () => {
+  target = host.publish(URL, 'old binary');
+  const handler = await agent();
+  for (const activation of [PLANNED, { height: 500n, planName: '', heightMetric: 'height' }]) {
+    await handler.handle(command(Operation.STAGE, ATTEMPT, '', activation));
+    expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'same_binary' });
+    expect(await staged()).toEqual([]);
+  }
+});
+
+test('the binary that the node already has does not replace an armed release', async () => {
+  const handler = await agent();
+  await handler.handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
+  target = host.publish(URL, 'old binary');
+  await handler.handle(command(Operation.STAGE, 'later.node.1', '', PLANNED));
+  expect(last()).toMatchObject({ errorCode: 'same_binary' });
+  expect(await (await StagedCommands.open(folder)).of('node')).toMatchObject({ attemptId: ATTEMPT });
+});
+
+test('staging reports what the new binary printed', async () => {
+  await (await agent()).handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
+  expect(last()).toMatchObject({ outcome: Outcome.COMPLETED, trialOutput: `built as ${target}` });
+});

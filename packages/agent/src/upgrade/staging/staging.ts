@@ -9,6 +9,7 @@ import {
   type UpgradePayload,
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
+import { needsNewBinary, SAME_BINARY } from '@hoodcloud/domain/fork/wrong-release';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
@@ -31,6 +32,7 @@ import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 
 /** Long enough for the observation of a batch. After a longer wait the upgrade downloads the release again. */
 const PREFETCH_KEPT_MS = 6 * 3_600_000;
+const LONGEST_TRIAL_OUTPUT = 2_000;
 
 /** A STAGE or UNSTAGE that passed its checks. */
 export type StageCommand = Omit<AttemptCommand, 'undoes' | 'wantedRunning'> & { readonly due?: AbortSignal };
@@ -110,7 +112,11 @@ export class Staging {
     const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
     // A probe that fails at a renewal must not disarm a fork.
     const atFork = request.isFork && renewed !== null;
-    const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork };
+    let trialOutput = renewed?.trialOutput ?? '';
+    const onTrialOutput = (text: string): void => {
+      trialOutput = text.slice(0, LONGEST_TRIAL_OUTPUT);
+    };
+    const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork, onTrialOutput };
     const { faultPoint, now } = this.#environment;
     const onProgress = (progress: ExecutionProgress): void => this.#onProgress(commandId, attemptId, progress);
     const outcome = await execute({
@@ -136,11 +142,17 @@ export class Staging {
       binaryName,
       payload,
       installedChecksum,
+      trialOutput,
       ...(await this.#history(record, earlier)),
       ...(cosmovisor && { cosmovisor }),
       ...(actions === PREFETCH_ACTIONS && { expiresAtMs: stagedAtMs + PREFETCH_KEPT_MS }),
       stagedAtMs,
     };
+    if (renewed === null && isOldBinary(staged, request, record)) {
+      await component.runtime.discardArtifact(stagedArtifact(staged));
+      const why = { code: 'same_binary', message: `${SAME_BINARY}: arm the right file with --replace` };
+      return refusal({ commandId, attemptId, operation: Operation.STAGE }, why);
+    }
     await this.#orders.keep(staged);
     try {
       await setHaltHeight(this.#environment, order);
@@ -152,7 +164,7 @@ export class Staging {
     if (cosmovisor && earlier === null) await noteForkWarnings(record, component.runtime, order.due);
     const reported = { commandId, operation: 'STAGE', outcome } as const;
     const result = await resultOf(reported, record, component.runtime, [], stagedAtMs);
-    return { ...result, installedChecksum };
+    return { ...result, installedChecksum, trialOutput };
   }
 
   /** Removes a staged upgrade so that it cannot activate. Also succeeds if nothing is staged for the attempt. */
@@ -290,6 +302,23 @@ export class Staging {
     if ((await this.#environment.store.load(attemptId)) === null) return;
     throw new AgentError('already_begun', `attempt ${attemptId} has already started on this host: see its result`);
   }
+}
+
+/** Only the host can tell, because an archive or a package has another checksum than the binary in it. */
+function isOldBinary(staged: StagedCommand, request: UpgradeRequest, { before }: AttemptRecord): boolean {
+  const { isFork, planName, hooks } = request;
+  if (
+    !isFork ||
+    staged.swappedBefore ||
+    staged.installedChecksum !== (before.runningChecksum ?? before.installedChecksum)
+  )
+    return false;
+  const { configFiles, configEdits, containerArgs } = fromJson(UpgradePayloadSchema, staged.payload);
+  const changesMore =
+    configFiles.length + configEdits.length > 0 ||
+    hooks.some(({ at }) => at === 'before_install' || at === 'after_install') ||
+    containerArgs !== undefined;
+  return needsNewBinary(planName, changesMore);
 }
 
 /** Whether both payloads arm the agent, for the same height and plan. */

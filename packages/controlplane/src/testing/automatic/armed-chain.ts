@@ -4,7 +4,7 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { type CommandResult, CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
@@ -40,6 +40,9 @@ export class ArmedChain {
   readonly nodes = new Map<string, string>();
   /** The error code with which an agent refuses to stage a version; null if it succeeds. */
   refusal: (version: string, node: string) => string | null = () => null;
+  /** What else the agents report when they have staged a version. */
+  findings: (version: string) => Partial<Pick<CommandResult, 'trialOutput' | 'installedChecksum' | 'runningChecksum'>> =
+    () => ({});
   /** `node version` for each command that has armed an agent. */
   readonly armings: string[] = [];
   readonly #api: ApiFixture;
@@ -209,7 +212,14 @@ export class ArmedChain {
         const errorCode = operation === Operation.STAGE ? this.refusal(targetVersion, name) : null;
         const refused = errorCode && { outcome: Outcome.REFUSED, errorCode, errorMessage: errorCode };
         if (activation && !refused) this.armings.push(`${name} ${targetVersion}`);
-        const result = { commandId, attemptId, operation, outcome: Outcome.COMPLETED, ...refused };
+        const result = {
+          commandId,
+          attemptId,
+          operation,
+          outcome: Outcome.COMPLETED,
+          ...this.findings(targetVersion),
+          ...refused,
+        };
         await recordResult(this.#db, nodeId, create(CommandResultSchema, result));
         answered += 1;
       }

@@ -75,10 +75,12 @@ export class ImageTrial {
       readonly wanted: WantedArtifact['dryStart'];
     },
     signal: AbortSignal,
+    onOutput?: (text: string) => void,
   ): Promise<void> {
     const { node, present, next, wanted = null } = trial;
     const { create } = cloneOf({ container: node, oldImage: present.image, image: next.image.Id });
     const answer = await this.#run(create, next, wanted ?? DEFAULT_DRY_START, signal);
+    if (answer.code === 0) onOutput?.(answer.output);
     const error = dryStartError(answer, wanted);
     if (error === null) return;
     if (answer.killedBy === null || answer.timedOut) {

@@ -51,6 +51,7 @@ export class Preflight {
     handle: ArtifactHandle,
     image: ImageView,
     signal: AbortSignal,
+    onOutput?: (text: string) => void,
   ): Promise<void> {
     const { engine, swap } = this.#parts;
     const { container } = node;
@@ -61,7 +62,7 @@ export class Preflight {
       return trialSubject(image, commandWith(container, node.image, image), new ContainerFiles(engine, placeholder));
     });
     const present = await trialSubject(node.image, commandOf(container.Config), new ContainerFiles(engine, container));
-    await this.#trial.require({ node: container, present, next, wanted: handle.artifact.dryStart }, signal);
+    await this.#trial.require({ node: container, present, next, wanted: handle.artifact.dryStart }, signal, onOutput);
   }
 
   /** The notes on the files outside the container's mounts. They never block a rollback. */

@@ -2844,6 +2844,13 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
    * @generated from field: repeated string unmanaged_configs = 18;
    */
   unmanagedConfigs: string[];
+
+  /**
+   * Of a STAGE: the start of what the new binary printed in a trial run that exited with 0.
+   *
+   * @generated from field: string trial_output = 19;
+   */
+  trialOutput: string;
 };
 
 /**
