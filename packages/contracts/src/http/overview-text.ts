@@ -1,4 +1,4 @@
-import { HEALTH_CLASSES } from '@hoodcloud/domain/node/node-health';
+import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/node-health';
 import type { AttentionView, ChainSummary, HealthCounts } from './overview.ts';
 
 /** The label of each kind of item that needs an operator. */
@@ -15,10 +15,16 @@ export const ATTENTION_LABELS: Readonly<Record<AttentionView['kind'], string>> =
   agent_outdated: 'Outdated agent',
 };
 
+/** The nodes of one class, so that each node is counted once. A server of 0.2.0 does not send `unknown`. */
+export function nodesIn({ unknown = 0, ...health }: HealthCounts, name: HealthClass): number {
+  if (name === 'unknown') return unknown;
+  return name === 'syncing' ? health.syncing - unknown : health[name];
+}
+
 /** `21 healthy, 3 upgrading`; empty classes are omitted. */
 export function healthText(health: HealthCounts): string {
-  return HEALTH_CLASSES.filter((name) => health[name] > 0)
-    .map((name) => `${health[name].toLocaleString('en')} ${name}`)
+  return HEALTH_CLASSES.filter((name) => nodesIn(health, name) > 0)
+    .map((name) => `${nodesIn(health, name).toLocaleString('en')} ${name}`)
     .join(', ');
 }
 

@@ -55,9 +55,9 @@ export type RunningView = z.infer<typeof runningSchema>;
 const healthCountsSchema = z.object({
   healthy: count.describe('Nodes that are online, healthy and in sync.'),
   upgrading: count.describe('Online nodes in maintenance.'),
-  syncing: count.describe('Online nodes that are catching up.'),
+  syncing: count.describe('Online nodes that are starting or catching up, including those counted in `unknown`.'),
   unknown: count.describe(
-    'Online nodes whose health is not known, because they are starting or do not answer their probes.',
+    'Those in `syncing` whose health is not known, because they are starting or do not answer their probes.',
   ),
   degraded: count.describe('Online nodes that are degraded or stalled.'),
   down: count.describe('Online nodes that are down, critical or failed.'),

@@ -27,7 +27,10 @@ export async function chainSummaries(db: Db, files: ChainFiles): Promise<ChainSu
       ...(heights.get(row.chain) ?? NO_HEIGHT),
     };
     chain.nodes += row.nodes;
-    chain.health[healthClassOf(row)] += row.nodes;
+    const healthClass = healthClassOf(row);
+    chain.health[healthClass] += row.nodes;
+    // Programs that add up the six counts of 0.2.0 must not lose these nodes.
+    if (healthClass === 'unknown') chain.health.syncing += row.nodes;
     chains.set(row.chain, chain);
   }
   for (const { chain_profile_id, binary_name, version, nodes } of versions) {

@@ -1,4 +1,5 @@
 import type { Overview } from '@hoodcloud/contracts/http/overview';
+import { healthText } from '@hoodcloud/contracts/http/overview-text';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertGroup } from '@hoodcloud/testkit/group-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
@@ -113,4 +114,11 @@ it('a flood of incidents is counted, and hides neither the worst of them nor oth
   expect(attention_total).toBe(overview.attention_total + 59);
   expect(attention[1]).toMatchObject({ kind: 'incident', message: 'drift 0' });
   expect(attention.filter(({ kind }) => kind !== 'incident')).toEqual(overview.attention);
+});
+
+it('counts a node that does not answer in `syncing`, as 0.2.0 did, and shows it as unknown only', async () => {
+  await insertNode(api.database.db, { chain_profile_id: 'mute', state: 'syncing', sync_status: 'unknown' });
+  const { health } = (await read()).chains.find(({ chain_profile_id }) => chain_profile_id === 'mute');
+  expect(health).toEqual({ ...NO_NODES, syncing: 1, unknown: 1 });
+  expect(healthText(health)).toBe('1 unknown');
 });

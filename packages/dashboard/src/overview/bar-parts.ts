@@ -1,4 +1,5 @@
 import type { ChainSummary, HealthCounts, RunningView } from '@hoodcloud/contracts/http/overview';
+import { nodesIn } from '@hoodcloud/contracts/http/overview-text';
 import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/node-health';
 import type { BarPart } from '../components/stacked-bar.tsx';
 
@@ -19,7 +20,7 @@ const UNIFORM = 'color-mix(in srgb, #748ffc 40%, var(--surface))';
 export function healthParts(health: HealthCounts): BarPart[] {
   return HEALTH_CLASSES.map((name) => ({
     name,
-    count: health[name],
+    count: nodesIn(health, name),
     color: HEALTH_COLORS[name],
   }));
 }
