@@ -44,7 +44,8 @@ export class FakeHost {
   readonly journal: string[] = [];
   /** What a release does to real files when it starts. */
   onStart: (checksum: string) => void = () => undefined;
-  #nextPid = 1000;
+  /** Above every real pid, because the agent reads /proc for the process, and would find a stranger there. */
+  #nextPid = 2 ** 22 + 1;
 
   constructor(installed: string | null) {
     this.installed = installed;
