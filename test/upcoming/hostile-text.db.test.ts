@@ -39,7 +39,9 @@ describe.each(Object.entries(TEXTS))('%s text stays text', (chain, text) => {
     expect(table.out.trimEnd().split('\n')).toHaveLength(3);
     const shown = await Promise.all(upgrades.map((upgrade) => fixture.hoodctl('upcoming', 'show', upgrade.id)));
     for (const { out } of shown)
-      expect(out.match(/^(State|BEGIN|Bcc|#).*/gm)).toEqual([expect.stringMatching(/^State +needs_binary$/)]);
+      expect(out.match(/^(State|BEGIN|Bcc|#).*/gm)).toEqual([
+        expect.stringMatching(/^State +needs_binary \([a-z ]+\)$/),
+      ]);
     for (const { out, err } of [table, json, yaml, ...shown, await fixture.hoodctl('incident', 'list')]) {
       expect(out).toContain('QQQ');
       expect(out + err).not.toMatch(ACTIVE);

@@ -9,6 +9,7 @@ import {
   batchRangeName,
   forkCountdownText,
   forkReadinessText,
+  isFork,
   nodeBatchName,
   nodeMessagesOf,
   progressOf,
@@ -29,6 +30,8 @@ const FORK_NODES_SHOWN = 25;
 export function renderRollout(rollout: RolloutDetail, now: Date): string {
   const ms = now.getTime() - Date.parse(rollout.status_changed_at ?? '');
   const age = isEndedRollout(rollout.status) ? ` ${renderDuration(ms)} ago` : ` for ${renderDuration(ms)}`;
+  // The API allows it for a fork that the chain has abandoned, but it is never the usual next step.
+  const actions = rollout.legal_controls.filter((control) => control !== 'rollback' || !isFork(rollout));
   const text = renderPairs([
     ['Rollout', rollout.id],
     ['Chain', `${rollout.chain_profile_id} (${nodeTypesText(rollout)})`],
@@ -39,9 +42,9 @@ export function renderRollout(rollout: RolloutDetail, now: Date): string {
     ['Reason', rollout.status_reason?.sentence],
     ['Progress', progressOf(rollout)],
     ['Created', `${renderAge(rollout.created_at, now)} by ${rollout.created_by}`],
-    ['Actions', rollout.legal_controls.length > 0 ? rollout.legal_controls.join(', ') : undefined],
+    ['Actions', actions.join(', ') || undefined],
   ]);
-  return text + reasonLines(rollout) + forkNodesText(rollout.fork);
+  return text + reasonLines({ ...rollout, legal_controls: actions }) + forkNodesText(rollout.fork);
 }
 
 /** A control plane of 0.1.0 sends no `fork`, and one of 0.2.0 no `readiness`. */

@@ -2,7 +2,7 @@ import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
-import { batchName, nextStep, thresholdText } from '@hoodcloud/contracts/http/view-text';
+import { batchName, besideFork, nextStep, thresholdText } from '@hoodcloud/contracts/http/view-text';
 import { type ReactNode, useMemo, useSyncExternalStore } from 'react';
 import { renderEvent } from '../output/event-text.ts';
 import { batchPicture, PICTURE_LEGEND } from './batch-picture.ts';
@@ -73,7 +73,7 @@ function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[],
     line(progressLine(rollout, nodes)),
     line(batchPicture(nodes, (batch) => batchName(rollout, batch), width)),
     line(thresholdText(rollout), rollout.counted_failures === 0 ? 'plain' : 'bad'),
-    ...[...(rollout.fork ? [rollout.fork.verdict] : []), ...rollout.why]
+    ...[...(rollout.fork ? [rollout.fork.verdict] : []), ...besideFork(rollout.why, rollout.fork)]
       .slice(0, REASONS_SHOWN)
       .map(({ sentence, severity }) => line(sentence, severity === 'info' ? 'plain' : 'bad')),
     ...(next === null ? [] : [line(`What to do: ${next}`)]),

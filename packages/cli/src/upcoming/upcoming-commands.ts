@@ -2,6 +2,7 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView, UpgradeSourceView } from '@hoodcloud/contracts/http/upcoming';
 import { isPrepared } from '@hoodcloud/contracts/http/upcoming-manifests';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { UPCOMING_STATES } from '@hoodcloud/domain/upcoming/upcoming-state';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/api-client.ts';
@@ -14,7 +15,7 @@ import { addDraftCommands } from './draft-commands.ts';
 import { addFeedCommands } from './feed-commands.ts';
 import { findUpgrade, UPGRADE_ARGUMENT } from './find-upgrade.ts';
 import { showUpgrade } from './show-upgrade.ts';
-import { renderSources, renderUpgrades } from './upcoming-text.ts';
+import { nextCommand, renderSources, renderUpgrades } from './upcoming-text.ts';
 
 const AFTER = `
 Examples:
@@ -78,8 +79,13 @@ async function list(
   if (items.length === 0) io.remark('No upgrades found.');
   if (io.format === 'table') {
     for (const upgrade of items) {
+      const name = `${upgrade.chain_profile_id}/${upgrade.name}`;
       const nodes = unreadyNodesText(upgrade);
-      if (nodes !== null) io.remark(`Not ready for ${upgrade.chain_profile_id}/${upgrade.name}: ${nodes}.`);
+      if (nodes !== null) io.remark(`Not ready for ${name}: ${nodes}.`);
+      const verdict = upgrade.problems.find(({ code }) => code === 'nodes_not_ready');
+      if (verdict) io.remark(oneLine(`${name}: ${verdict.message}`));
+      if (upgrade.state === 'needs_binary' && upgrade.height !== null)
+        io.remark(oneLine(`${name} has no release yet. Next: ${nextCommand(upgrade)}`));
     }
     // An empty calendar means nothing while a source is down.
     const failing = (await readSources(io)).filter(

@@ -19,7 +19,7 @@ export function renderUpgrades(upgrades: readonly UpcomingUpgradeView[], now: Da
     upgrade.height,
     upgrade.expected_at,
     upgrade.expected_at && fromNow(upgrade.expected_at, now),
-    upgrade.readiness,
+    readinessOf(upgrade),
   ]);
   return renderTable(['id', 'chain', 'upgrade', 'state', 'height', 'expected', 'due', 'readiness'], rows);
 }
@@ -44,7 +44,7 @@ export function renderUpgrade(given: UpcomingUpgradeView, now: Date): string {
         ? 'fork by time'
         : [upgrade.binary_name, upgrade.version, upgrade.prerelease && '(pre-release)'].filter(Boolean).join(' '),
     ],
-    ['State', stateOf(upgrade) + (upgrade.dismissed_by === null ? '' : ` by ${upgrade.dismissed_by}`)],
+    ['State', stateOf(upgrade) + stateNote(upgrade)],
     ['Readiness', upgrade.readiness],
     ['Not ready', lines(unready)],
     ['Automatic', upgrade.automatic ? `${upgrade.automatic.policy}: ${upgrade.automatic.reason.sentence}` : undefined],
@@ -89,7 +89,7 @@ export function nextCommand(upgrade: UpcomingUpgradeView): string | null {
   if (rollout) return `hoodctl rollout status ${rollout.id}`;
   const isUnread = upgrade.problems.some(({ code }) => code === 'archive_member_missing');
   if (draft?.files.some(({ checksum }) => checksum === null || isUnread)) return `hoodctl upcoming accept-hash ${id}`;
-  return draft?.usable ? `hoodctl upcoming adopt ${id}` : 'hoodctl upcoming announce --help, or write a manifest';
+  return draft?.usable ? `hoodctl upcoming adopt ${id}` : armCommand(upgrade);
 }
 
 export function renderSources(sources: readonly UpgradeSourceView[], now: Date): string {
@@ -127,6 +127,22 @@ function draftLines({
 
 function stateOf({ state, cancel_cause }: UpcomingUpgradeView): string {
   return cancel_cause === null ? state : `${upcomingStateText(state)} (${cancel_cause})`;
+}
+
+function stateNote({ state, dismissed_by }: UpcomingUpgradeView): string {
+  if (dismissed_by !== null) return ` by ${dismissed_by}`;
+  return state === 'needs_binary' ? ' (no release is known for it yet)' : '';
+}
+
+function readinessOf({ state, readiness, version }: UpcomingUpgradeView): string {
+  return state === 'staged' && version !== null ? `${readiness} (${clipped(version)})` : readiness;
+}
+
+/** A proposal chooses the plan's name, so only a plain one is offered for copying into a shell. */
+function armCommand({ chain_profile_id: chain, plan, height }: UpcomingUpgradeView): string {
+  const name = /^\w[\w .+-]{0,99}$/.test(plan ?? '') ? `"${plan}"` : 'NAME';
+  const fork = plan !== null ? ` --fork-plan ${name}` : height !== null ? ` --halt-height ${height}` : '';
+  return `hoodctl upgrade ${chain} VERSION${fork} --file PATH   (or --github or --url instead of --file)`;
 }
 
 function heightOf({ height, current_height: current }: UpcomingUpgradeView): string | undefined {

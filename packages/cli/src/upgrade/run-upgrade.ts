@@ -6,7 +6,7 @@ import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { latestVersion } from '@hoodcloud/contracts/releases/release-location';
 import { ANY_NODE_TYPE, hasNodeType, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
-import { oneLineIn } from '@hoodcloud/domain/text/printable';
+import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
 import { confirm } from '../command/questions.ts';
@@ -66,11 +66,37 @@ async function roll(upgrade: Upgrade): Promise<ExitCode> {
   }
   if (target.chain.active !== null) return continueActive(upgrade, target.chain.active);
   if (!flags.replace && !flags.file && typesBehind(target, version).length === 0) {
+    const height = flags.forkHeight ?? flags.haltHeight ?? upgrade.fork?.height;
+    if (isBeforeFork(target, height)) return end(upgrade, NOT_ARMED);
     const which = target.withOtherClients.length > 0 ? ' with this client' : '';
     const sentence = `Nothing to do: every ${target.nodeTypes.join(', ')} node${which} already runs ${target.binary} ${version}.`;
     return end(upgrade, { exitCode: EXIT.done, sentence, next: null });
   }
-  return planAndStart(upgrade, await ensureManifest(upgrade));
+  return startAndFollow(upgrade, null);
+}
+
+const NOT_ARMED: WatchEnd = {
+  exitCode: EXIT.failed,
+  sentence: 'No node is armed: the nodes already run this release, although the fork is still ahead.',
+  next: "give the fork's version and file, with --replace",
+};
+
+function isBeforeFork({ nodes }: Upgrade['target'], fork: number | undefined): boolean {
+  return fork !== undefined && nodes.some(({ height }) => height !== null && height < fork - 1);
+}
+
+/** @param active the rollout that the new one would take the chain from */
+async function startAndFollow(upgrade: Upgrade, active: RolloutDetail | null): Promise<ExitCode> {
+  let started: RolloutDetail | ExitCode | undefined;
+  try {
+    started = await planAndStart(upgrade, await ensureManifest(upgrade));
+  } finally {
+    if (typeof started !== 'object' && active !== null && active.activation !== 'rollout') {
+      const release = `${active.binary_name} ${active.target_version}`;
+      upgrade.io.remark(`Rollout ${active.id} is unchanged. Nodes that are armed with ${release} stay armed with it.`);
+    }
+  }
+  return typeof started === 'object' ? follow(upgrade, started) : started;
 }
 
 async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id: string }): Promise<ExitCode> {
@@ -88,7 +114,7 @@ async function continueActive(upgrade: Upgrade, { type, id }: { type: string; id
     });
   }
   if (!isThis || flags.replace || (height !== undefined && height !== active.start_at_height)) {
-    if (mayYield(upgrade, active, height)) return planAndStart(upgrade, await ensureManifest(upgrade));
+    if (mayYield(upgrade, active, height)) return startAndFollow(upgrade, active);
     const what = active === null ? `Group ${id}` : `Rollout ${id} (${active.binary_name} ${active.target_version})`;
     throw new CliError(`${what} is active on ${target.chain.chain_profile_id}. Wait for it to finish, or cancel it.`, {
       next: `hoodctl ${active === null ? 'group' : 'rollout'} status ${id}`,
@@ -111,7 +137,12 @@ function mayYield({ fork }: Upgrade, active: RolloutDetail | null, height: numbe
   return active.status !== 'pending' && (height === undefined || height === active.start_at_height);
 }
 
-async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<ExitCode> {
+/** @returns the exit code if nothing was started */
+async function planAndStart(
+  upgrade: Upgrade,
+  manifest: ManifestView,
+  mayRepeat = true,
+): Promise<RolloutDetail | ExitCode> {
   const { io, api, target, flags } = upgrade;
   const isCareful = target.nodes.length > 1 || manifest.upgrade?.migration_type === 'breaking';
   const strategy = flags.strategy ?? (manifest.upgrade?.fork ? undefined : isCareful ? 'canary' : 'rolling');
@@ -139,6 +170,7 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
     return end(upgrade, { exitCode: EXIT.failed, sentence, next: `give the right file, with --replace${anyway}` });
   }
   if (count === 0 && plan.ineligible.length > 0) {
+    if (isDone && isBeforeFork(target, plan.fork?.height)) return end(upgrade, NOT_ARMED);
     const sentence = isDone ? 'Nothing to do: the nodes already run this release.' : 'No node can be upgraded now.';
     const lacksKind = plan.ineligible.some(({ reason }) => reason.code === 'no_artifact_for_runtime');
     const next = lacksKind ? 'add --replace to find the release again, if necessary with both --url and --image' : null;
@@ -165,7 +197,11 @@ async function planAndStart(upgrade: Upgrade, manifest: ManifestView): Promise<E
     const next = `add --yes, or: hoodctl plan start ${saved.id} --watch`;
     return end(upgrade, { exitCode: EXIT.planWouldChange, sentence: 'Not started.', next });
   }
-  return follow(upgrade, await api.post<RolloutDetail>(PATHS.savedPlanStart(saved.id), reason));
+  return api.post<RolloutDetail>(PATHS.savedPlanStart(saved.id), reason).catch((error: unknown) => {
+    if (!(mayRepeat && error instanceof ApiError && error.code === 'plan_changed')) throw error;
+    for (const line of ['The plan is out of date, so it is made again:', ...error.details]) io.remark(oneLine(line));
+    return planAndStart(upgrade, manifest, false);
+  });
 }
 
 /**
@@ -196,7 +232,9 @@ async function follow(upgrade: Upgrade, rollout: RolloutDetail): Promise<ExitCod
   if (flags.watch) return watchRollout(io, rollout.id, flags.timeout);
   io.report({ type: 'rollout', rollout });
   const next = `hoodctl rollout status ${rollout.id} --watch`;
-  return end(upgrade, { exitCode: EXIT.done, sentence: `The rollout is ${rollout.status}.`, next });
+  const isArming = rollout.activation !== 'rollout' && !rollout.fork?.readiness?.all_ready;
+  const more = isArming ? ' The fork is not ready until every host has verified the release, so check its status.' : '';
+  return end(upgrade, { exitCode: EXIT.done, sentence: `The rollout is ${rollout.status}.${more}`, next });
 }
 
 /** Ends the output in the same way as a watch. */

@@ -1,7 +1,7 @@
 import { phaseText } from '@hoodcloud/contracts/http/event-text';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { progressOf } from '@hoodcloud/contracts/http/view-text';
+import { besideFork, progressOf } from '@hoodcloud/contracts/http/view-text';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { bestHeight } from '../screen/screen-lines.ts';
@@ -18,7 +18,9 @@ export function renderProgressLine(rollout: RolloutDetail, nodes: readonly Rollo
   // What an operator asked for is printed as an event.
   const waiting = isEndedRollout(rollout.status)
     ? []
-    : rollout.why.flatMap(({ code, sentence }) => (code.endsWith('_by_operator') ? [] : sentence));
+    : besideFork(rollout.why, rollout.fork).flatMap(({ code, sentence }) =>
+        code.endsWith('_by_operator') ? [] : sentence,
+      );
   const parts = [
     `${rollout.status}: ${progressOf(rollout)}`,
     ...(moving.length > 0 ? [moving.slice(0, 5).join(', ')] : []),

@@ -44,6 +44,13 @@ export const MIGRATION_TEXTS: Readonly<Record<RolloutPlanView['migration_type'] 
   breaking: 'Breaking: the previous version may not be able to read the data.',
 };
 
+/** What is declared about the data. At a fork, nothing makes the previous version usable again. */
+export function migrationText(type: keyof typeof MIGRATION_TEXTS, isFork: boolean): Fact[1] {
+  return isFork && type !== 'breaking'
+    ? 'The previous version cannot follow the chain after the fork.'
+    : MIGRATION_TEXTS[type];
+}
+
 /** `geth v1 (3 nodes) → v2`; only the target if no node would change. */
 export function upgradeText({ binary_name, sources, target_version }: RolloutPlanView): string {
   const from = sources.map(({ version, nodes }) => `${version ?? 'unknown version'} (${nodesText(nodes)})`).join(', ');
@@ -54,7 +61,7 @@ export function upgradeText({ binary_name, sources, target_version }: RolloutPla
 export function planFacts(plan: RolloutPlanView): Fact[] {
   return [
     ['Fork', plan.fork && forkText(plan.fork)],
-    ['Data migration', plan.migration_type ? MIGRATION_TEXTS[plan.migration_type] : undefined],
+    ['Data migration', plan.migration_type ? migrationText(plan.migration_type, plan.fork !== undefined) : undefined],
     ['Hooks', hooksText(plan) ?? undefined],
     ['Host checks', plan.host_checks && hostChecksText(plan.host_checks)],
     ['On failure', failuresText(plan)],

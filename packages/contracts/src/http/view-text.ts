@@ -4,7 +4,7 @@ import { weeklyWindowText } from '@hoodcloud/domain/time/weekly-window';
 import type { ReasonView } from '../common/fields.ts';
 import type { ChainView } from './chains.ts';
 import type { ForkProgress } from './fork.ts';
-import { type Fact, MIGRATION_TEXTS, nodesText } from './plan-text.ts';
+import { type Fact, migrationText, nodesText } from './plan-text.ts';
 import type { RolloutBatchesView, RolloutNodeView } from './rollout-node-views.ts';
 import type { RolloutDetail, RolloutView } from './rollout-views.ts';
 
@@ -95,6 +95,19 @@ export function forkCountdownText({ phase, height, chain_height, expected_at }: 
   return ms > 0 ? `in about ${renderDuration(ms)}, ${toGo}` : toGo;
 }
 
+/** Whether the old binary is known to halt. Agents can also swap at a height that the chain runs through. */
+export function isFork({ activation, fork }: RolloutDetail): boolean {
+  return activation === 'plan' || Boolean(fork);
+}
+
+/** These count only some of a fork's nodes, or name only one. */
+const SAID_BY_THE_FORK: readonly string[] = ['staging_nodes', 'armed_for_height', 'armed_with_earlier_release'];
+
+/** The reasons that add something to the verdict of the rollout's fork. */
+export function besideFork(reasons: readonly ReasonView[], fork: ForkProgress | null | undefined): ReasonView[] {
+  return reasons.filter(({ code }) => !fork || !SAID_BY_THE_FORK.includes(code));
+}
+
 /** How many nodes are ready for what the fork needs of them now, e.g. `3 of 4 nodes ready`. */
 export function forkReadinessText({ phase, readiness: { ready, total } }: ForkProgress): string {
   const word = { before: 'ready', halted: 'swapped', after: 'crossed' }[phase];
@@ -172,7 +185,7 @@ export function rolloutFacts(rollout: RolloutDetail): Fact[] {
     ['Staging', rollout.stage ? 'every node downloads the release in advance' : undefined],
     ['Failed nodes', rollout.retry_failed ? 'retried' : undefined],
     ['Late nodes', rollout.late_nodes === 'include' ? 'upgraded last' : undefined],
-    ['Data migration', MIGRATION_TEXTS[rollout.migration_type]],
+    ['Data migration', migrationText(rollout.migration_type, isFork(rollout))],
     ['Recovery plan', rollout.recovery_plan ?? undefined],
     ['Manifest', manifest === null ? undefined : manifest + stale],
   ];

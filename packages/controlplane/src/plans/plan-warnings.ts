@@ -1,3 +1,4 @@
+import { namesText } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
@@ -10,6 +11,7 @@ import { isImageKey } from '@hoodcloud/domain/release/artifact-kind';
 import { vouchesForImages } from '@hoodcloud/domain/release/trust-rules';
 import { namedBatchText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { mayComeLate } from '@hoodcloud/domain/rollout/batching/batch-plan';
+import { needsUpgrade } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
 import { cooldownReason } from '@hoodcloud/domain/rollout/gates/trust';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { fixedZoneWarnings } from '@hoodcloud/domain/time/time-zone';
@@ -56,6 +58,7 @@ export async function planWarnings(
     ...imageWarnings(draft),
     ...fixedZoneWarnings((request.windows ?? []).map(({ time_zone }) => time_zone)),
     ...forkWarnings(draft),
+    ...unarmedWarnings(prepared),
     ...(await otherClientWarnings(db, prepared)),
     ...(await deadlineWarnings(db, view)),
     ...claimWarnings(prepared.claim, draft),
@@ -79,6 +82,25 @@ function imageWarnings({ trust, upgrade, artifactKind }: PreparedRollout['draft'
     return [];
   return [
     `The image's own signature is not verified. Its digest is pinned by the manifest, which key ${upgrade.manifest_key} signed.`,
+  ];
+}
+
+/** The nodes that a fork's rollout cannot arm now. */
+function unarmedWarnings({ draft, nodes }: PreparedRollout): string[] {
+  if (draft.upgrade.fork === undefined) return [];
+  const naming = (label: string, some: readonly PlannedNode[], then: string): string[] =>
+    some.length === 0 ? [] : [`${label}: ${namesText(some.map(({ name }) => name))}. ${then}`];
+  return [
+    ...naming(
+      'Offline',
+      nodes.filter(({ online, eligibility }) => !online && eligibility.kind === 'eligible'),
+      'Such a node is armed when its agent is back. If that is too late, it halts at the height without this release.',
+    ),
+    ...naming(
+      'Not armed',
+      nodes.filter(({ eligibility }) => eligibility.kind === 'skipped' && needsUpgrade(eligibility.reason.code)),
+      'A skipped node halts at the height without this release. Fix the cause, then add it with hoodctl rollout retry.',
+    ),
   ];
 }
 

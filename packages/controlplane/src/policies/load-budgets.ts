@@ -18,12 +18,18 @@ const MOST_NAMES = 6;
  */
 export async function loadBudgets(
   db: Db,
-  rollout: NamedNodeTypes & { readonly chain_profile_id: string },
+  rollout: NamedNodeTypes & {
+    readonly chain_profile_id: string;
+    readonly activation?: string;
+    readonly direction?: string;
+  },
   now: Date,
   onlyFor?: ScopedNode,
 ): Promise<BudgetFacts[]> {
   const { chain_profile_id: chainProfileId } = rollout;
-  const builtIn = spansNodeTypes(nodeTypesOf(rollout)) ? [sentryBudget(chainProfileId)] : [];
+  // A fork halts every sentry anyway.
+  const isFork = (rollout.activation ?? 'rollout') !== 'rollout' && rollout.direction === 'upgrade';
+  const builtIn = !isFork && spansNodeTypes(nodeTypesOf(rollout)) ? [sentryBudget(chainProfileId)] : [];
   const budgets = [...(await loadPolicies(db, 'disruption_budget')), ...builtIn];
   const facts: BudgetFacts[] = [];
   for (const { name, spec } of budgets) {

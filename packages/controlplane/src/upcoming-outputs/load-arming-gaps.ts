@@ -72,13 +72,14 @@ async function stagedRollouts(db: Db, { rollouts, height }: UpcomingUpgradeView)
   if (rollouts.length === 0) return [];
   const rows = await db
     .selectFrom('rollouts')
-    .select(['id', 'status', 'start_at_height', 'created_at', 'started_at'])
+    .select(['id', 'status', 'status_reason', 'start_at_height', 'created_at', 'started_at'])
     .select(sql<string | null>`status_reason_params ->> 'actor'`.as('actor'))
     .where('id', '=', sql<string>`any(${rollouts.map(({ id }) => id)}::uuid[])`)
     .where('stage', '=', true)
     .where('targets_resolved_at', 'is not', null)
     .execute();
-  return rows.filter(({ status, start_at_height: scheduled, actor }) => {
+  return rows.filter(({ status, status_reason, start_at_height: scheduled, actor }) => {
+    if (status_reason === 'fork_handed_over') return false;
     if (height === null) return !isEndedRollout(status);
     return isSameHeight(height, scheduled ?? -2) && !(status === 'canceled' && actor?.startsWith('system:'));
   });

@@ -5,6 +5,7 @@ import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import {
+  AT_THE_FORK,
   dueReminder,
   isUnready,
   type LastReminder,
@@ -96,9 +97,15 @@ function factsOf(upgrade: Upgrade): ReminderFacts {
     expectedAt: expected_at === null ? null : Date.parse(expected_at),
     mayBeNear: isFewBlocks || (current_height === null && gaps.length > 0),
     brokeAt: breaks.length === 0 ? null : breaks.reduce((one, other) => Math.max(one, other)),
+    isLeftAtFork: isAtFork(upgrade) && gaps.some(({ halts }) => halts),
     changedAt: Math.max(Date.parse(upgrade.updated_at), upgrade.startedAt),
     stateChangedAt: Date.parse(upgrade.state_changed_at),
   };
+}
+
+/** An old binary may stop one block before the height. A rollout for a height alone is no fork. */
+function isAtFork({ height, current_height, fork_release }: UpcomingUpgradeView): boolean {
+  return Boolean(fork_release) && height !== null && (current_height ?? 0) >= height - 1;
 }
 
 /** It has an incident of its own. */
@@ -114,9 +121,13 @@ function keyOf({ id, height, due_at }: UpcomingUpgradeView, { level }: ReminderS
 function incidentOf(upgrade: Upgrade, step: ReminderStep): NewIncident {
   const { id, name, height, due_at, expected_at, title } = upgrade;
   const at = height === null ? `at ${due_at}` : `at height ${height}`;
-  const when =
+  const soon =
     Number.isFinite(step.withinMs) && expected_at !== null ? `within ${step.withinMs / HOUR_MS} h, ${at},` : at;
-  const why = reason(category, { name: oneLine(name), when, readiness: whatIsMissing(upgrade) });
+  const what = { name: oneLine(name), readiness: whatIsMissing(upgrade) };
+  const why =
+    step === AT_THE_FORK
+      ? reason('fork_reached', { ...what, height: height ?? '?' })
+      : reason(category, { ...what, when: isAtFork(upgrade) ? `now, ${at},` : soon });
   const nodes = unreadyNodesText(upgrade);
   const named = nodes === null ? '' : ` Not ready: ${nodes}.`;
   const titled = title === null ? '' : ` Its title: “${oneLine(title)}”`;

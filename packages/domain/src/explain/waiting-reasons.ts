@@ -144,7 +144,7 @@ export const WAITING_REASONS = {
   },
   armed_with_earlier_release: {
     from: 'gate',
-    next: 'If its staging has failed (hoodctl rollout nodes), fix the cause and retry it, or cancel this rollout to keep the earlier release.',
+    next: 'Wait until every node is armed with this release. If a node could not stage it, fix the cause and run hoodctl rollout retry.',
   },
   node_before_height: {
     from: 'gate',
@@ -355,6 +355,8 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   started_by_group: 'the component starts at once',
   agent_completed: 'its health check starts at once',
   height_passed_idle: 'reported by its incident; whatever blocks the rollout has its own reason',
+  fork_handed_over: 'the other rollout has its own reasons',
+  fork_reached: 'describes an incident',
   release_replaced: 'the other rollout has its own reasons',
   crossed_with_earlier_release: 'the other rollout has its own reasons',
   attempt_resumed: 'the attempt has its own reasons from then on',

@@ -8,7 +8,7 @@ export const FORK_REASONS = {
   },
   staging_nodes: {
     severity: 'info',
-    sentence: 'Staging: {ready} of {count nodes} staged, {not_ready} not ready.',
+    sentence: 'Staging: {ready} of {count nodes} staged{, not_ready}.',
   },
   armed_for_height: {
     severity: 'info',
@@ -23,6 +23,7 @@ export const FORK_REASONS = {
     sentence: '{node} stays armed with {version} until this release is staged there.',
   },
   release_replaced: { severity: 'info', sentence: 'Replaced by {version} of rollout {rollout}.' },
+  fork_handed_over: { severity: 'info', sentence: 'Another rollout for the same fork has taken over its nodes.' },
   crossed_with_earlier_release: {
     severity: 'warning',
     sentence: 'This release was not armed at the height, so the node crossed with {version} of rollout {rollout}.',

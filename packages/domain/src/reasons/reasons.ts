@@ -327,7 +327,7 @@ export function messageOf({ code, params }: Pick<Reason, 'code' | 'params'>): st
   if (code === 'agent_offline' && params.since === 'ever') return `The agent of ${params.node} has never reported.`;
   if (params.direction === 'rollback' && FAILED_UPGRADES.includes(code))
     return `The previous version could not be restored: ${params.error}`;
-  const counted = (_: string, name: string) => (params[name] === 0 ? '' : `, {${name}} ${name}`);
+  const counted = (_: string, name: string) => (params[name] === 0 ? '' : `, {${name}} ${name.replace('_', ' ')}`);
   const sentence = REASONS[code].sentence.replace(/\{, (\w+)\}/g, counted);
   return sentence.replace(/\{(\w+)(\?)?(?: (\w+)s)?\}/g, (_, name: string, optional?: string, noun?: string) => {
     if (optional) return params[name] === undefined ? '' : ` ${params[name]}`;

@@ -34,6 +34,8 @@ export interface ArmingGap {
   readonly text: string;
   /** When something broke that will not recover by itself; null if the node is merely not ready yet. */
   readonly brokeAt: number | null;
+  /** It is armed with no release at all. */
+  readonly halts?: boolean;
 }
 
 /** @returns null if the node will cross with the newest release, or has begun to */
@@ -44,19 +46,23 @@ export function armingGapOf({ name, online, isThrough, rows }: ArmingNode, now: 
     brokeAt: broken ? (broken.changedAt ?? now) : null,
   });
   const pending = rows.filter((row) => row.status === 'pending' && !isEndedRollout(row.rolloutStatus));
-  const [newest] = pending;
+  // A replacement that has skipped the node leaves it with the earlier release.
+  const newest = pending.length === 0 ? undefined : rows.find((row) => !isEndedRollout(row.rolloutStatus));
   const ready = pending.find((row) => isReady(row, now));
   if (newest && newest !== ready && (ready || newest.isPermanent)) {
     const stays = ready ? ` and stays armed with ${ready.version}` : '';
     const what = newest.stageState === 'not_ready' ? 'could not stage' : 'is not armed with';
     const why = newest.stageError === null ? '' : `: ${newest.stageError}`;
-    return gap(`${what} ${newest.version}${stays}${why}`, newest.isPermanent ? newest : undefined);
+    return {
+      ...gap(`${what} ${newest.version}${stays}${why}`, newest.isPermanent ? newest : undefined),
+      halts: !ready,
+    };
   }
   if (ready && !online) return gap('has an offline agent');
   if (ready) return ready.stageError === null ? null : gap(`is armed, but ${ready.stageError}`);
   const lost = rows.find(({ wasArmed }) => wasArmed);
   const state = lost ? 'is no longer armed' : newest?.arms === false ? 'is not staged' : 'is not armed';
-  return gap(`${state}: ${whyNotReady(newest ?? rows[0], online)}`, lost);
+  return { ...gap(`${state}: ${whyNotReady(newest ?? rows[0], online)}`, lost), halts: true };
 }
 
 function hasBegun({ status, stageState }: ArmingRow): boolean {

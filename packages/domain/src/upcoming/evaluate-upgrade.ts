@@ -78,7 +78,8 @@ export function evaluateUpgrade(
   const own = ownWorkOf(upgrade, draft, bestHeight);
   const active = own.rollouts.filter((rollout) => !isEndedRollout(rollout.status));
   const version =
-    active[0]?.version ??
+    // A later rollout replaces an earlier one, whose manifest stays behind.
+    (active.at(-1) ?? own.rollouts.findLast(({ status }) => status === 'completed'))?.version ??
     own.manifests[0]?.version ??
     draft?.version ??
     standing.find((claim) => claim.version !== null)?.version ??

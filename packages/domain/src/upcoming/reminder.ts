@@ -16,8 +16,11 @@ export const REMINDER_STEPS = [
   { level: 1, withinMs: 24 * HOUR_MS, severity: 'warning' },
   { level: 2, withinMs: 6 * HOUR_MS, severity: 'critical' },
   { level: 3, withinMs: HOUR_MS, severity: 'critical' },
+  // No estimate leads to this step, only `isLeftAtFork`.
+  { level: 4, withinMs: Number.NEGATIVE_INFINITY, severity: 'critical' },
 ] as const satisfies readonly ReminderStep[];
 const [AT_ONCE, DAY_BEFORE, FIRST_CRITICAL, LAST] = REMINDER_STEPS;
+export const AT_THE_FORK = REMINDER_STEPS[4];
 
 /** An upgrade that changed this recently is being worked on, for example by automatic staging. */
 const SETTLE_MS = 2 * MINUTE_MS;
@@ -42,6 +45,8 @@ export interface ReminderFacts {
   readonly mayBeNear?: boolean;
   /** When a staging last failed for good, or a node lost its arming; null or omitted if neither is the case now. */
   readonly brokeAt?: number | null;
+  /** The chain has come to the fork's height, and a node is not armed. */
+  readonly isLeftAtFork?: boolean;
   readonly changedAt: number;
   readonly stateChangedAt: number;
 }
@@ -65,6 +70,9 @@ export function isUnready({ state, prepared, dated, hasBinary }: ReminderFacts):
 
 /** The reminder to raise now, if any. Levels only rise, so an estimate that jitters around a step repeats nothing. */
 export function dueReminder(facts: ReminderFacts, last: LastReminder | null, now: number): ReminderStep | null {
+  if (facts.isLeftAtFork && isUnready(facts)) {
+    return last?.level === AT_THE_FORK.level && last.clearedAt === null ? null : AT_THE_FORK;
+  }
   // An upgrade may be missed when it is first seen, long after anything could have been done.
   const step = isUnready(facts) && facts.state !== 'missed' ? stepOf(facts, now) : null;
   if (step === null) return null;

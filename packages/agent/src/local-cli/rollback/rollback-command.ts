@@ -130,5 +130,5 @@ function resultText({ binary_name, to }: RollbackPreview, result: CommandResult,
 
 function versionText({ version, checksum }: Version): string {
   if (checksum === null) return 'nothing';
-  return `${version ?? 'an unnamed version'} (${checksum.slice(0, 'sha256:'.length + 12)}…)`;
+  return `${version ?? 'the binary'} (${checksum.slice(0, 'sha256:'.length + 12)}…)`;
 }

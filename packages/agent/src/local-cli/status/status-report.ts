@@ -161,5 +161,5 @@ function openLines({ open }: ComponentStatus): string[] {
 }
 
 export function versionLine({ version, checksum }: Version): string {
-  return checksum === null ? 'nothing' : `${version ?? 'an unnamed version'}  ${checksum}`;
+  return checksum === null ? 'nothing' : [version, checksum].filter(Boolean).join('  ');
 }

@@ -1,13 +1,16 @@
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { type Db, databaseNow } from '../../db/database.ts';
 import { startNodeUpgrade } from '../../temporal/temporal-outbox.ts';
 import { suspendAttempt } from '../attempt/suspend-attempt.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
-import { requestAttempt, withdrawAttempt } from '../store/node-rows.ts';
+import { deleteNodeRows, requestAttempt, withdrawAttempt } from '../store/node-rows.ts';
+import { recountRollout } from '../store/recount-rollout.ts';
 import { ControlRefusedError } from '../store/rollout-errors.ts';
 import { restateSkipped, skipNodes } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/rollout-row.ts';
+import { insertRows } from '../store/target-rows.ts';
 import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
 
 async function lockRow(tx: Db, rollout: RolloutRow, nodeId: string): Promise<RolloutNodeRow> {
@@ -27,12 +30,29 @@ export async function requestRetry(
   { nodeId, actor }: { readonly nodeId: string; readonly actor: string },
 ): Promise<void> {
   const row = await lockRow(tx, rollout, nodeId);
+  if (row.status === 'skipped' && (await canBeArmed(tx, rollout, row))) {
+    await refuseIneligible(tx, sources, rollout, row.node_id);
+    // `skipped` is final and only pending nodes are armed, so the node gets a new row.
+    await deleteNodeRows(tx, rollout.id, [row.node_id]);
+    await insertRows(tx, rollout, [row.node_id], new Map([[row.node_id, 0]]));
+    await recountRollout(tx, rollout);
+    return;
+  }
   const attempt = row.attempt_count + 1;
   await requestAttempt(tx, row, rollout.direction);
   if (row.status !== 'skipped') return startNodeUpgrade(tx, rollout.id, nodeId);
   if (rollout.direction === 'upgrade') await refuseIneligible(tx, sources, rollout, row.node_id);
   // The rollout offers it when its turn comes.
   await restateSkipped(tx, { rolloutId: rollout.id, nodeId }, reason('retry_by_operator', { actor, attempt }), actor);
+}
+
+/** Commands reference the row, so a row that has any cannot be replaced. The rollout upgrades that node at its halt. */
+async function canBeArmed(tx: Db, rollout: RolloutRow, row: RolloutNodeRow): Promise<boolean> {
+  const { activation, direction, status, strategy, group_id } = rollout;
+  if (activation === 'rollout' || direction !== 'upgrade' || isEndedRollout(status)) return false;
+  if (strategy !== 'all_at_once' || group_id !== null) return false;
+  const commands = tx.selectFrom('agent_commands').select('id').where('rollout_node_id', '=', row.id);
+  return (await commands.executeTakeFirst()) === undefined;
 }
 
 /** An offline agent may be back by the node's turn, so that is left to the pre-check. */

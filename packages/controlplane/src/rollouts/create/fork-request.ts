@@ -31,6 +31,8 @@ export function withFork(
       stage: true,
       activation: activationOf(fork),
       start_at_height: fork.height,
+      // A node that is skipped halts at the height.
+      offline_policy: 'wait',
     };
   }
   if (body.strategy === undefined) {

@@ -1,6 +1,7 @@
 import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
+import { UNDECLARED_FORK } from '@hoodcloud/contracts/presets/clients/cosmos-sdk/preset';
 import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
 import type { Claimant } from '@hoodcloud/domain/fork/chain-claim';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
@@ -76,7 +77,7 @@ export async function draftRollout(sources: RolloutFiles, given: CreateRolloutBo
     startApproval: trust.twoPersons || (needsSecondPerson && upgrade.fork !== undefined),
     configChanges: configs.changes,
     trust,
-    hazards: preset?.hazards ?? [],
+    hazards: (preset?.hazards ?? []).filter((hazard) => upgrade.fork === undefined || hazard !== UNDECLARED_FORK),
     problems: [
       ...problems,
       ...aliasProblems(body),

@@ -98,9 +98,20 @@ function nodeView(node: ForkNode, row: ForkNodeRow, situation: ForkSituation): N
   };
 }
 
-function detailOf({ armedWith, stageState }: ForkNode, { detail }: ForkNodeRow): string | null {
+function detailOf(node: ForkNode, { detail }: ForkNodeRow): string | null {
+  const { armedWith, stageState, status, stage, problem } = node;
   const other = armedWith && stageState !== 'armed' ? `It swaps to ${armedWith} at the height.` : null;
-  return [other, detail].filter(Boolean).join(' ') || null;
+  const needsArming = stage === 'waiting' && stageState !== 'armed' && !node.runsTarget;
+  const halts = other === null ? 'Otherwise it halts at the height and stays down.' : '';
+  if (needsArming && status === 'skipped')
+    return sentences(other, detail, 'Fix the cause, and add it with hoodctl rollout retry.', halts);
+  if (needsArming && status === 'pending' && problem === 'offline')
+    return sentences(other, detail, 'It is armed when its agent is back, so check the host.', halts);
+  return sentences(other, detail);
+}
+
+function sentences(...all: readonly (string | null)[]): string | null {
+  return all.filter(Boolean).join(' ') || null;
 }
 
 function readinessView(nodes: readonly NodeView[]): ForkProgress['readiness'] {

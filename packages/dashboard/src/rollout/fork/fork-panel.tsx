@@ -2,7 +2,7 @@ import './fork.css';
 import type { ForkProgress } from '@hoodcloud/contracts/http/fork';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { signingFaultsText } from '@hoodcloud/contracts/http/signing-text';
-import { forkCountdownText, forkReadinessText } from '@hoodcloud/contracts/http/view-text';
+import { besideFork, forkCountdownText, forkReadinessText } from '@hoodcloud/contracts/http/view-text';
 import { percentText } from '@hoodcloud/domain/fork/consensus-round';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import { useQueryClient } from '@tanstack/react-query';
@@ -18,8 +18,6 @@ import { ForkNodes } from './fork-nodes.tsx';
 const POLL_MS = { before: 10_000, halted: 3_000, after: 10_000 } as const;
 /** The server evaluates every node for each poll. */
 const POLL_MS_PER_NODE = 1;
-/** Reasons that repeat the countdown or the list of nodes. */
-const ALREADY_SHOWN: readonly string[] = ['waiting_for_height', 'staging_nodes', 'armed_for_height'];
 
 /** A fork on one screen: whether every node is ready, the countdown or the voting power that is back, and each node. */
 export function ForkPanel({ rollout, fork }: { readonly rollout: RolloutDetail; readonly fork: ForkProgress }) {
@@ -57,7 +55,7 @@ export function ForkPanel({ rollout, fork }: { readonly rollout: RolloutDetail; 
         <NodeTypes fork={fork} />
       </div>
       <ForkNodes rollout={rollout} fork={fork} />
-      <Why title="Rollout" reasons={reasons.filter(({ code }) => !ALREADY_SHOWN.includes(code))} />
+      <Why title="Rollout" reasons={besideFork(reasons, fork).filter(({ code }) => code !== 'waiting_for_height')} />
     </section>
   );
 }

@@ -100,6 +100,11 @@ function holdBack(
 function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
   const skipped = nodes.filter((row) => row.status === 'skipped');
   const nothingToDo = skipped.every((row) => row.statusReason === 'already_at_target');
+  const isHandedOver = ({ statusReason: why }: RolloutNodeFacts): boolean =>
+    why === 'release_replaced' || why === 'crossed_with_earlier_release';
+  if (skipped.length === nodes.length && skipped.some(isHandedOver)) {
+    return { kind: 'finish', status: 'canceled', reason: reason('fork_handed_over') };
+  }
   // Skipping every node is not a success, unless they all ran the target already.
   if (skipped.length === nodes.length && !(nodes.length > 0 && nothingToDo)) {
     return { kind: 'finish', status: 'failed', reason: noEligibleTargets(nodes) };

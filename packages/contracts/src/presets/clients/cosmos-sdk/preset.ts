@@ -4,6 +4,10 @@ import type { Preset, Recognition } from '../preset.ts';
 
 const { binary: _, ...anyBinary } = cometbft;
 
+export const UNDECLARED_FORK =
+  "The binary of a governance upgrade fails before the plan's height, and the old one fails after it. " +
+  'Declare such an upgrade as a fork.';
+
 export const cosmosSdk: Preset = {
   ...anyBinary,
   title: 'Any Cosmos SDK chain',
@@ -11,11 +15,7 @@ export const cosmosSdk: Preset = {
   budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
   releases: {},
   has_governance: true,
-  hazards: [
-    "The binary of a governance upgrade fails before the plan's height, and the old one fails after it. " +
-      'Declare such an upgrade as a fork.',
-    DOUBLE_SIGN_CHECK,
-  ],
+  hazards: [UNDECLARED_FORK, DOUBLE_SIGN_CHECK],
 };
 
 export const presets = { 'cosmos-sdk': cosmosSdk } as const;

@@ -1,0 +1,80 @@
+import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { elf, sha256, UpgradeRig } from './upgrade-rig.ts';
+
+let rig: UpgradeRig;
+beforeAll(async () => {
+  rig = await UpgradeRig.open();
+});
+afterAll(() => rig.dispose());
+
+const FORK = ['--fork-plan', 'V2 Lambda'];
+const upgrade = (chain: string, version: string, ...more: string[]) => [
+  'upgrade',
+  chain,
+  version,
+  '--no-watch',
+  ...more,
+];
+
+async function announced(options: Parameters<UpgradeRig['chain']>[0] = {}): Promise<string> {
+  const chain = await rig.chain(options);
+  for (const tag of ['v2.0.0', 'v2.0.1'])
+    rig.github.release(`o/${chain}`, { tag, assets: { 'cometbft-linux-amd64': elf(tag) } });
+  await rig.hoodctl(['upcoming', 'announce', chain, '--plan', 'V2 Lambda', '--height', '500']);
+  return chain;
+}
+
+it('explains a fork without a binary, and offers the command that arms it', async () => {
+  const chain = await announced();
+  const next = `hoodctl upgrade ${chain} VERSION --fork-plan "V2 Lambda" --file PATH`;
+  const { out, err } = await rig.hoodctl(['upcoming', 'show', `${chain}/V2 Lambda`]);
+  expect(out).toMatch(/^State +needs_binary \(no release is known for it yet\)$/m);
+  expect(err).toContain(`Next: ${next}`);
+  expect((await rig.hoodctl(['upcoming', '--chain', chain])).err).toContain(next);
+});
+
+it('promises neither a rollback nor readiness when it arms a fork', async () => {
+  const chain = await announced({ nodes: [{ agent_capabilities: [...AGENT_CAPABILITIES] }] });
+  const binaries = [{ name: 'cometbft', releases: { github: `o/${chain}` } }];
+  const profile = { chain_profile_id: chain, extends: 'cosmos-sdk', binaries };
+  await rig.api.writeConfig(`${chain}/profile.yaml`, JSON.stringify(profile));
+  const { code, out, err } = await rig.hoodctl(upgrade(chain, 'v2.0.0', ...FORK, '--yes'));
+  expect(code, out + err).toBe(0);
+  expect(out).toContain('double_sign_check_height');
+  expect(out).not.toMatch(/Declare such an upgrade|A rollback assumes/);
+  expect(out).toContain('The fork is not ready until every host has verified the release');
+  expect((await rig.hoodctl(['rollout', 'status', 'latest'])).out).not.toContain('A rollback assumes');
+});
+
+it('does not call it nothing to do if a fork ahead is given what the nodes run', async () => {
+  const node = { version: 'v2.0.0', runningChecksum: `sha256:${sha256(elf('v2.0.0'))}`, height: 100 };
+  const chain = await announced({ nodes: [node] });
+  for (const more of [[], ['--replace']]) {
+    const run = await rig.hoodctl(upgrade(chain, 'v2.0.0', ...FORK, '--yes', ...more));
+    expect(run).toMatchObject({ code: 1, out: expect.stringContaining('No node is armed') });
+  }
+});
+
+it('says that the earlier release stays armed if its replacement is not started', async () => {
+  const chain = await announced();
+  await rig.hoodctl(upgrade(chain, 'v2.0.0', ...FORK, '--yes'));
+  for (const version of ['v2.0.1', 'v2.0.9']) {
+    const { code, err } = await rig.hoodctl(upgrade(chain, version, ...FORK));
+    expect([code > 0, err]).toEqual([true, expect.stringMatching(/armed with cometbft v2.0.0 stay armed with it/)]);
+  }
+});
+
+it('plans again if a node changes while the operator reads the plan', async () => {
+  const chain = await announced({ nodes: [{}, { name: 'leaving' }] });
+  const { pool } = rig.api.database;
+  // Changes the node in the transaction that saves the first plan.
+  await pool.query(`
+    create function leave() returns trigger language plpgsql as
+      $$ begin update nodes set state = 'provisioning' where name = 'leaving'; return new; end $$;
+    create trigger leave after insert on rollout_plans for each row execute function leave()`);
+  const { code, out, err } = await rig.hoodctl(upgrade(chain, 'v2.0.0', ...FORK), ['y', 'y']);
+  await pool.query('drop function leave cascade');
+  expect([code, err]).toEqual([0, expect.stringContaining('leaving was to be upgraded and would be skipped now')]);
+  expect(out).toMatch(/Batch 1.*leaving.*Skipped: leaving/s);
+});
