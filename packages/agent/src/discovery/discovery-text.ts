@@ -17,8 +17,8 @@ const LAYOUTS: Readonly<Record<Layout, string>> = {
 /** What was found, then the open questions, each with the flag that answers it. */
 export function describeDiscovery({ nodes, questions, notes }: Discovery): string {
   const sections = [
-    ...nodes.map(({ name, chainId, nodeType, components }) => [
-      `Node ${name}: chain ${chainId}, type ${nodeType}`,
+    ...nodes.map(({ chainId, nodeType, components }) => [
+      `Node of type ${nodeType} on the chain ${chainId}`,
       ...components.flatMap(componentLines),
     ]),
     nodes.length + questions.length === 0 ? ['No nodes found. To name a unit or container: --only SERVICE'] : [],
@@ -50,7 +50,7 @@ export function isRefusal({ choices }: Question): boolean {
 }
 
 function componentLines({ name, preset, version, layout, services, config, health }: DiscoveredComponent): string[] {
-  const row = (label: string, value: string): string => `    ${label.padEnd(9)}${value}`;
+  const row = (label: string, value: string): string => `    ${label.padEnd(10)} ${value}`;
   return [
     `  ${name} ${version ?? '(version unknown)'}, ${preset === null ? 'no preset' : `preset ${preset}`}`,
     row('service', services.map((one) => `${one.name}${one.running ? '' : ' (not running)'}`).join(', ')),

@@ -154,7 +154,7 @@ systemd-run -q --scope setsid -f /opt/loose/geth ${geth('loose', 8004)} </dev/nu
 
     const { stdout } = await host.exec('node', AGENT_ON_HOST.program, 'discover', '--only', 'geth@one');
 
-    expect(stdout).toContain('Node ethereum-hoodi: chain ethereum-hoodi, type full');
+    expect(stdout).toContain('Node of type full on the chain ethereum-hoodi');
     expect((await host.exec('systemctl', 'is-active', 'docker.service')).stdout.trim()).toBe('inactive');
   });
 });

@@ -23,13 +23,9 @@ import {
   serviceNames,
   serviceOf,
 } from './host-change.ts';
+import { type Configured, withMergedNodes } from './merged-nodes.ts';
 
 const FIELDS_OF_FILES = ['releases_dir', 'keep_files', 'release_files', 'allow_packages'];
-
-interface Configured {
-  readonly node: string;
-  readonly component: ComponentConfig;
-}
 
 /**
  * Compares agent.yaml with the host. A field differs only if the host contradicts it, not if discovery would have
@@ -94,7 +90,7 @@ export async function compareHost(
       else changed.push(additionalUnit(sharing, part, changed));
     }
   }
-  return { changed, added };
+  return withMergedNodes({ changed, added }, configured, { services: facts.services, parts }, interview);
 }
 
 /** What discovery says about the services that may be nodes, but that it would not add without an answer. */

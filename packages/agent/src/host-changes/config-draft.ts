@@ -1,4 +1,4 @@
-import { type Document, isAlias, isNode, isScalar, isSeq, parseDocument, stringify } from 'yaml';
+import { type Document, isAlias, isMap, isNode, isScalar, isSeq, parseDocument, stringify } from 'yaml';
 import { type AgentConfig, parseAgentConfig } from '../config/agent-config.ts';
 import { DEFAULT_NODE } from '../config/node-fields.ts';
 import type { ComponentEntry } from '../discovery/rules/findings.ts';
@@ -46,6 +46,14 @@ export class ConfigDraft {
 
   addComponent(node: string, entry: ComponentEntry): void {
     this.#set([...this.#nodePath(node), 'components', -1], entry);
+  }
+
+  /** A component as it is written, for `addComponent`. */
+  entryOf(node: string, component: string): ComponentEntry {
+    const path = this.#componentPath(node, component);
+    const entry = this.#document.getIn(path);
+    if (!isMap(entry)) throw this.#shared(path);
+    return entry.toJS(this.#document);
   }
 
   removeComponent(node: string, component: string): void {

@@ -39,6 +39,8 @@ export interface NewService extends Difference {
   readonly service: string;
   /** The configured node that it belongs to; null if it is a new node. */
   readonly node: string | null;
+  /** Set if it moves there from another node of agent.yaml. */
+  readonly from?: Pick<ComponentChange, 'node' | 'component'>;
   readonly isValidator: boolean;
 }
 

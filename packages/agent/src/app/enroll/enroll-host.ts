@@ -11,6 +11,7 @@ import type { Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { removeDurably } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
+import { REFRESH } from '../../host-changes/host-change.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { becomeMember } from '../membership.ts';
 import { authorityFile, existingConfig, writeHostFile } from './host-files.ts';
@@ -59,7 +60,11 @@ async function enrollNodes(options: EnrollOptions, parts: EnrollParts): Promise<
   const text = existing === null ? configText(discovery, options) : null;
   const config = existing ?? parseAgentConfig(options.config, text ?? '');
   const planned = await planNodes(config, discovery, options);
-  if (existing !== null) say(`Keeping ${options.config}.`);
+  if (existing !== null) {
+    const isGrouping = Object.keys(options.answers?.values ?? {}).some((id) => id.endsWith(':part_of'));
+    const unused = ` Its nodes stay as they are: to apply a part_of answer, pass it to \`${REFRESH}\` afterwards.`;
+    say(`Keeping ${options.config}.${isGrouping ? unused : ''}`);
+  }
   if (options.dryRun) {
     for (const { request } of planned) say(`Would join as ${request.name} on ${request.chainId}.`);
     return;

@@ -9,7 +9,7 @@ import { nodeName, nodesOf } from '../../config/host-nodes.ts';
 import { DEFAULT_NODE } from '../../config/node-fields.ts';
 import { describeDiscovery, safeLine } from '../../discovery/discovery-text.ts';
 import { unusedName } from '../../discovery/rules/describe-node.ts';
-import type { Answers, Discovery } from '../../discovery/rules/findings.ts';
+import type { Answers, ComponentEntry, Discovery } from '../../discovery/rules/findings.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { compareHost, doubtsAbout } from '../../host-changes/compare-host.ts';
@@ -24,6 +24,7 @@ import {
   type NewService,
   serviceNames,
 } from '../../host-changes/host-change.ts';
+import { unusedAnswers } from '../../host-changes/unused-answers.ts';
 import { AGENT_UNIT, isOwnComponent } from '../../self-upgrade/own-component.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { leaveHost } from '../membership.ts';
@@ -78,8 +79,9 @@ export async function refreshHost(options: RefreshOptions, parts: RefreshParts):
     ...changed.filter((one) => !fixable.includes(one)),
     ...found.added.filter((one) => !added.includes(one)),
   ];
-  for (const line of [...host.facts.gaps, ...open.map(differenceText)]) say(line);
-  for (const one of [...fixable, ...added]) say(`${safeLine(one.found)}.`);
+  const unused = unusedAnswers(nodes, host.facts.services, found, options.answers);
+  for (const line of [...host.facts.gaps, ...unused, ...open.map(differenceText)]) say(line);
+  for (const line of new Set([...fixable, ...added].map((one) => one.found))) say(`${safeLine(line)}.`);
   if (fixable.length + added.length + open.length === 0) {
     const skip = [...skipped.names, AGENT_UNIT, ...nodes.flatMap(({ components }) => components.flatMap(serviceNames))];
     for (const doubt of await doubtsAbout(host.facts, { only: only ?? [], skip })) say(`Note: ${safeLine(doubt)}`);
@@ -156,6 +158,7 @@ async function apply(
   parts: RefreshParts,
 ): Promise<void> {
   const draft = new ConfigDraft(options.config, await readFile(options.config, 'utf8'));
+  const before = new ConfigDraft(options.config, draft.text);
   const afterEdits: (() => Promise<void>)[] = [];
   for (const node of nodesOf(config)) {
     const isOwn = (one: { readonly node: string | null }): boolean => one.node === nodeName(node);
@@ -165,7 +168,9 @@ async function apply(
       node,
       own.changed.some(({ breaks }) => breaks !== 'health'),
     );
-    if (own.changed.length + own.added.length > 0) afterEdits.push(await editNode(draft, node, own, options, parts));
+    if (own.changed.length + own.added.length === 0) continue;
+    const moved = own.added.flatMap(({ from }) => (from ? before.entryOf(from.node, from.component) : []));
+    afterEdits.push(await editNode(draft, node, { ...own, moved }, options, parts));
   }
   if (!draft.isEmpty) draft.config();
   for (const step of afterEdits) await step();
@@ -187,7 +192,7 @@ async function apply(
 async function editNode(
   draft: ConfigDraft,
   node: AgentConfig,
-  { changed, added }: HostChanges,
+  { changed, added, moved }: HostChanges & { readonly moved: readonly ComponentEntry[] },
   options: RefreshOptions,
   parts: RefreshParts,
 ): Promise<() => Promise<void>> {
@@ -206,9 +211,13 @@ async function editNode(
       );
     };
   }
-  const discovery = await discoverAdded(added, { ...options.answers, chain: KNOWN_CHAIN, nodeType: 'full' }, parts);
+  const unknown = added.filter(({ from }) => from === undefined);
+  const discovery = await discoverAdded(unknown, { ...options.answers, chain: KNOWN_CHAIN, nodeType: 'full' }, parts);
   const names = new Set(kept.map(({ binary_name }) => binary_name));
-  for (const { config } of discovery.nodes.flatMap(({ components }) => components)) {
+  for (const config of [
+    ...moved,
+    ...discovery.nodes.flatMap(({ components }) => components.map((one) => one.config)),
+  ]) {
     draft.addComponent(name, { ...config, binary_name: unusedName(config.binary_name, names) });
   }
   for (const one of node.components) {
@@ -262,7 +271,7 @@ async function discoverAdded(added: readonly NewService[], answers: Answers, par
   const only = added.map(({ service }) => service);
   // Discovery now sees only the new services, so it would reject an answer that links one to a configured service.
   const values = Object.entries(answers.values ?? {}).filter(
-    ([id, value]) => !id.endsWith(':part_of') || value === 'none' || only.includes(value),
+    ([id, value]) => !id.endsWith(':part_of') || value === 'none' || only.some((one) => isListed([value], one)),
   );
   const discovery = await parts.discover({ ...answers, values: Object.fromEntries(values), only });
   const shown = answers.chain === KNOWN_CHAIN ? { ...discovery, nodes: [] } : discovery;

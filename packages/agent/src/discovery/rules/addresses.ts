@@ -58,6 +58,13 @@ function urlOf({ address, port }: Socket): string {
   return `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
+/** Whether an address that a service connects to is on the service's own machine. */
+export function isNearby(host: HostFacts, address: Address): boolean {
+  return (
+    [LOOPBACK, ANY, HOST_FROM_CONTAINER].some((one) => one.test(address.host)) || host.addresses.includes(address.host)
+  );
+}
+
 /**
  * Whether an address that one service connects to leads to another service.
  * @returns `maybe` if it leads to the right machine, but the other's ports are not known because it is not listening

@@ -31,15 +31,18 @@ function chainIdOf(group: Group, interview: Interview): string | null {
   const chains = group.map(({ chain }) => chain);
   const ids = [...new Set(chains.flatMap(({ id }) => id ?? []))];
   const unlisted = chains.find(({ id, name }) => id === null && name !== null);
-  const problem =
-    ids.length > 1
-      ? `has components that name different chains (${ids.join(', ')})`
-      : unlisted
-        ? `is on the chain "${unlisted.name}", which its preset does not list (for a fork of the client, answer client=other)`
-        : 'does not say which chain it is on';
+  const claims = group.flatMap(({ service, chain: { id, name } }) =>
+    name === null ? [] : `${service.name} says ${id ?? `"${name}"`}`,
+  );
+  const disagree = ids.length + Number(unlisted !== undefined) > 1;
+  const problem = disagree
+    ? `is part of a node whose services name different chains (${claims.join(', ')})`
+    : unlisted
+      ? `is on the chain "${unlisted.name}", which its preset does not list (for a fork of the client, answer client=other)`
+      : 'does not say which chain it is on';
   return interview.settle(service, 'chain', ids.length === 1 && !unlisted ? (ids[0] ?? null) : null, {
     text: `${service.name} ${problem}. What is the ID of its chain?`,
-    suggestion: unlisted?.suggestion ?? ids[0] ?? chains[0]?.suggestion,
+    suggestion: disagree ? null : (unlisted?.suggestion ?? chains[0]?.suggestion),
   });
 }
 

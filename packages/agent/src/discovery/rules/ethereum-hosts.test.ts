@@ -43,6 +43,40 @@ describe('units in the style of the staking guides', () => {
     expect(await found({ files, services: units(true), responses })).toEqual(['asks execution.service:chain']);
   });
 
+  describe('with an execution client that the beacon node does not reach', () => {
+    const apart = (endpoint: string) => ({
+      files,
+      services: [
+        unit('execution', `${BIN}/geth --sepolia --http --datadir /var/lib/geth`, listening(8545)),
+        unit(
+          'consensus',
+          `${BIN}/lighthouse bn --network hoodi --datadir /var/lib/lighthouse --http --execution-endpoint ${endpoint}`,
+          listening(5052),
+        ),
+      ],
+    });
+
+    it('asks whether they are one node, unless the beacon node uses another host', async () => {
+      expect(await found(apart('http://localhost:8551'))).toContain('asks consensus.service:part_of');
+      expect((await found(apart('http://198.51.100.7:8551'))).join()).not.toContain('asks');
+    });
+
+    it('says which service names which chain, and suggests neither', async () => {
+      const host = recordedHost(apart('http://localhost:8551'));
+      const { questions } = await evaluateHost(host, { values: { 'consensus:part_of': 'execution' } });
+      const text = expect.stringContaining(
+        'execution.service says ethereum-sepolia, consensus.service says ethereum-hoodi',
+      );
+      expect(questions).toEqual([{ id: 'execution.service:chain', text }]);
+    });
+
+    it('notes an answer that no question needs', async () => {
+      const values = { 'consensus:part_of': 'none', 'execution:keymanager': 'none' };
+      const { notes } = await evaluateHost(recordedHost(apart('http://localhost:8551')), { values });
+      expect(notes).toEqual([expect.stringContaining('execution.service:keymanager is unused')]);
+    });
+  });
+
   it('keeps a validator client apart from a local beacon node that it does not use', async () => {
     const services = [
       ...units(true).slice(1),

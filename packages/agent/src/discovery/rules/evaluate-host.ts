@@ -29,6 +29,8 @@ export async function evaluateHost(host: HostFacts, answers: Answers = {}): Prom
   const nodes = groups
     .flatMap((group) => describeNode(group, interview) ?? [])
     .map((node) => ({ name: unusedName(node.chainId.slice(0, MAX_NAME), names), ...node }));
+  // While a question is open, the rules that follow it have not run.
+  if (interview.questions.length === 0) for (const { service } of groups.flat()) interview.noteUnused(service);
   return { nodes, questions: interview.questions, notes: [...host.gaps, ...interview.notes] };
 }
 

@@ -1,6 +1,6 @@
 import type { Role } from '@hoodcloud/contracts/presets/clients/preset';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { leadsTo } from './addresses.ts';
+import { isNearby, leadsTo } from './addresses.ts';
 import type { Interview } from './interview.ts';
 import type { Part } from './part.ts';
 
@@ -47,14 +47,22 @@ function parentOf(host: HostFacts, part: Part, others: readonly Part[], intervie
       (other) => chainOf(other) === null || chainOf(part) === null || chainOf(other) === chainOf(part),
     );
     if (possible.length === 1 && part.upstream !== null) certain = possible;
+    if (possible.length === 0) possible = unpaired(host, part, others);
   }
   const found = certain[0]?.service.name ?? (possible.length === 0 ? 'none' : null);
   const offered = interview.given(service, 'part_of') === undefined && found === null ? possible : others;
   const answer = interview.settle(service, 'part_of', found, {
-    text: `Does ${service.name} depend on another service, as part of the same node?`,
+    text: `Does ${service.name} depend on another service, as part of the same node? If so, name that service.`,
     choices: ['none', ...offered.map((other) => other.service.name)],
   });
   return others.find((other) => other.service.name === answer) ?? null;
+}
+
+/** The execution clients that nothing uses, for a beacon node that looks for one on this host and reaches none. */
+function unpaired(host: HostFacts, part: Part, others: readonly Part[]): Part[] {
+  if (part.role !== 'consensus' || part.upstream?.some((address) => !isNearby(host, address))) return [];
+  const used = others.flatMap((other) => linksOf(host, other, others).certain);
+  return others.filter((other) => other.role === 'execution' && !used.includes(other));
 }
 
 /** The parts that this one connects to, by the order of its addresses, of which the later ones are fallbacks. */

@@ -44,6 +44,7 @@ export class Interview {
   readonly #answers: Answers;
   readonly #services: readonly Service[];
   readonly #values = new Map<string, string>();
+  readonly #read = new Set<string>();
 
   /** @throws AgentError `invalid_config` for an unknown field, or an unknown service in `only` */
   constructor(answers: Answers, services: readonly Service[]) {
@@ -56,8 +57,9 @@ export class Interview {
         throw new AgentError('invalid_config', `--answer ${id}: expected SERVICE:FIELD=VALUE, with one of ${fields}`);
       }
       // One command line may serve many hosts, so a service that this host lacks is not an error.
+      const full = field === 'part_of' && value !== 'none' ? (this.#fullName(value) ?? value) : value;
       if (this.#fullName(name) === null) this.notes.push(`The answer ${id} is unused: there is no service ${name}.`);
-      else this.#values.set(`${this.#fullName(name)}:${field}`, value);
+      else this.#values.set(`${this.#fullName(name)}:${field}`, full);
     }
     const unknown = answers.only?.find((name) => this.#fullName(name) === null);
     if (unknown !== undefined) throw new AgentError('invalid_config', `--only ${unknown}: no such unit or container`);
@@ -80,7 +82,14 @@ export class Interview {
       chain: this.#answers.chain,
       type: this.#answers.nodeType,
     };
+    this.#read.add(`${service.name}:${field}`);
     return this.#values.get(`${service.name}:${field}`) ?? forAll[field];
+  }
+
+  /** Notes the answers about a service that no rule has read. */
+  noteUnused({ name }: Service): void {
+    const unused = [...this.#values.keys()].filter((id) => id.startsWith(`${name}:`) && !this.#read.has(id));
+    for (const id of unused) this.notes.push(`The answer ${id} is unused: it does not apply to that service.`);
   }
 
   /** The operator's answer, or else what was found. If neither is valid, the question is asked and the result is null. */
