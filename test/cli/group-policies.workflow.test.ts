@@ -164,6 +164,11 @@ it.each(POLICIES)('hoodctl shows a second component that fails under %s', async 
   for (const [line, exitCode] of COURSES[policy]) {
     const { code, out, err } = await hoodctl(line);
     lines.push(`$ hoodctl ${line}`, readable(`${out}${err}`).trimEnd(), `(exit code ${code})`);
+    if (line.startsWith('group create')) {
+      expect(out).toMatch(/✗ companion v2\.0\.0 on \S+: failed.*unknown engine API/);
+      expect(out).toMatch(/Next: hoodctl rollout logs [0-9a-f-]{36} \S+/);
+      expect(out.includes('hoodctl group rollback')).toBe(policy === 'manual');
+    }
     expect({ code, out }, `${line}\n${out}${err}`).toMatchObject({ code: exitCode });
   }
   transcripts.push([...lines, '```', ''].join('\n'));

@@ -26,6 +26,12 @@ export class CommandIo {
     this.#options = options;
   }
 
+  /** For a step inside a command whose JSON or YAML output is a single value. */
+  withoutReports(): CommandIo {
+    if (this.format === 'table') return this;
+    return new CommandIo({ ...this.context, out: { write: () => undefined } }, this.#options);
+  }
+
   get format(): OutputFormat {
     return this.#options.output;
   }

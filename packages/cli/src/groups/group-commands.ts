@@ -17,6 +17,7 @@ import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { confirmDowngrades, YES_TO_DOWNGRADE } from '../rollouts/start-rollout.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 import { addGroupControlCommands, startGroup } from './group-control-commands.ts';
+import { failureText } from './group-nodes.ts';
 import { type GroupFlags, groupRequest, withGroupOptions } from './group-request.ts';
 import { groupPlanExitCode, renderGroup, renderGroupPlan, renderGroupStatus, renderGroups } from './group-text.ts';
 import { groupExitCode, watchGroup } from './watch-group.ts';
@@ -35,11 +36,13 @@ To download every component days ahead, and upgrade later:
 When a component fails:
   partial_ok     the group stops; upgraded nodes keep the new version
   rollback_all   the failed component is rolled back first, then the earlier ones
-  manual         the group pauses until you run "group resume", "group skip" or "group rollback"`;
+  manual         the group pauses until you cancel it, roll it back, resume it or skip the component`;
 
 const CREATE_AFTER = `
-  $ hoodctl group create --chain holesky --type full --policy rollback_all --strategy canary \\
-      --component geth=v1.14.0@v1.14.0-fork lighthouse=v5.2.0@v5.2.0-fork
+  $ hoodctl group create --chain ethereum-hoodi --component geth=v1.17.1 lighthouse=v8.0.1 \\
+      --host-by-host --policy manual --start --watch
+A version without a stored manifest is found and stored as by "hoodctl upgrade". For a build of your own, first run
+"hoodctl upgrade" with --file and --store-only.
 
 group.yaml:
   chain_profile_id: holesky
@@ -99,7 +102,7 @@ export function addGroupCommands(program: Command, act: Act): void {
 }
 
 async function plan(io: CommandIo, _: readonly string[], flags: GroupFlags): Promise<ExitCode> {
-  const answer = await io.api.post<RolloutGroupPlanView>(PATHS.groups, await groupRequest(io.api, flags), {
+  const answer = await io.api.post<RolloutGroupPlanView>(PATHS.groups, await groupRequest(io, flags), {
     dry_run: true,
   });
   io.answer(answer, renderGroupPlan);
@@ -107,7 +110,7 @@ async function plan(io: CommandIo, _: readonly string[], flags: GroupFlags): Pro
 }
 
 async function create(io: CommandIo, _: readonly string[], flags: CreateFlags): Promise<ExitCode | undefined> {
-  const request = await groupRequest(io.api, flags);
+  const request = await groupRequest(io, flags);
   await confirmDowngrades(
     io,
     flags,
@@ -149,5 +152,6 @@ async function status(
   if (flags.watch) return watchGroup(io, id, flags.timeout);
   const group = await io.api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
   io.answer(group, renderGroupStatus);
+  if (io.format === 'table') io.print(await failureText(io.api, group));
   return groupExitCode(group) ?? EXIT.done;
 }

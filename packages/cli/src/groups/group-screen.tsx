@@ -10,16 +10,17 @@ import { renderComponents } from './group-text.ts';
 
 interface GroupScreenState {
   readonly group: RolloutGroupStatusView | null;
+  readonly checks: readonly string[];
 }
 
 const HELP = ['q, Ctrl-C      quit; the group continues on the server', '?              this help'];
 
 /** Opens the full-screen view of a group. @param leave called when the user quits */
 export function groupScreen(io: CommandIo, terminal: Terminal, leave: () => void) {
-  const store = new ScreenStore<GroupScreenState>({ group: null });
+  const store = new ScreenStore<GroupScreenState>({ group: null, checks: [] });
   const colours = !io.context.env.NO_COLOR;
   const { close } = openScreen(terminal, <GroupScreen store={store} colours={colours} onLeave={leave} />);
-  return { look: (group: RolloutGroupStatusView) => store.set({ group }), close };
+  return { look: (group: RolloutGroupStatusView, checks: readonly string[]) => store.set({ group, checks }), close };
 }
 
 interface GroupScreenProps {
@@ -30,11 +31,11 @@ interface GroupScreenProps {
 
 /** The full-screen view of a group: status, waiting reasons and components. */
 function GroupScreen({ store, colours, onLeave }: GroupScreenProps): ReactNode {
-  const { group } = useSyncExternalStore(store.subscribe, store.get);
-  return <Screen partsOf={() => partsOf(group)} colours={colours} help={HELP} onLeave={onLeave} />;
+  const state = useSyncExternalStore(store.subscribe, store.get);
+  return <Screen partsOf={() => partsOf(state)} colours={colours} help={HELP} onLeave={onLeave} />;
 }
 
-function partsOf(group: RolloutGroupStatusView | null): ScreenParts {
+function partsOf({ group, checks }: GroupScreenState): ScreenParts {
   if (group === null) return { head: [line('Loading the group …')], count: 0, rows: () => [], foot: [] };
   const { id, status, direction, failure_policy: policy, why, components } = group;
   const next = nextStep(why);
@@ -48,6 +49,6 @@ function partsOf(group: RolloutGroupStatusView | null): ScreenParts {
     ],
     count: table.length,
     rows: ({ first, height }) => table.slice(first, first + height).map((text) => line(text)),
-    foot: [],
+    foot: checks.map((text) => line(text)),
   };
 }

@@ -7,9 +7,12 @@ import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { failureText, healthCheckLines } from './group-nodes.ts';
 import { readinessLines, renderComponents, renderGroupStatus } from './group-text.ts';
 
 const POLL_INTERVAL_MS = 500;
+/** Health checks advance with heartbeats, which are rarer than polls. */
+const CHECKS_EVERY_MS = 3000;
 
 /** The exit code if the group has finished or needs an operator; null while it is still progressing. */
 export function groupExitCode(
@@ -70,7 +73,7 @@ function linesOf(group: RolloutGroupStatusView): string[] {
 
 /** Displays a watched group. */
 interface GroupView {
-  look(group: RolloutGroupStatusView): void;
+  look(group: RolloutGroupStatusView, checks: readonly string[]): void;
   close(): void;
 }
 
@@ -79,8 +82,8 @@ function linesView(io: CommandIo): GroupView {
   let before: readonly string[] = [];
   let reported = '';
   return {
-    look: (group) => {
-      const lines = linesOf(group);
+    look: (group, checks) => {
+      const lines = [...linesOf(group), ...checks.map((text) => `· ${text}`)];
       if (io.format === 'table') for (const line of lines) if (!before.includes(line)) io.print(`${oneLine(line)}\n`);
       before = lines;
       const text = JSON.stringify(group);
@@ -113,12 +116,16 @@ export async function watchGroup(
   const left = AbortSignal.any([leaving.signal, io.context.interrupted]);
   const view = await openView(io, () => leaving.abort());
   const deadline = timeoutMs === undefined ? Number.POSITIVE_INFINITY : Date.now() + timeoutMs;
+  let checks = { lines: [] as string[], at: 0 };
   try {
     for (;;) {
       const group = await io.api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
-      view.look(group);
+      if (io.format === 'table' && Date.now() - checks.at >= CHECKS_EVERY_MS) {
+        checks = { lines: await healthCheckLines(io.api, group), at: Date.now() };
+      }
+      view.look(group, checks.lines);
       const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group, wantsUpgrade);
-      if (code !== null) return end(io, view, group, code);
+      if (code !== null) return await end(io, view, group, code);
       if (Date.now() >= deadline) {
         view.close();
         io.remark(`Timed out after ${renderDuration(timeoutMs ?? 0)}; the group continues on the server.`);
@@ -136,10 +143,11 @@ export async function watchGroup(
   }
 }
 
-function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode): ExitCode {
+async function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode): Promise<ExitCode> {
   view.close();
   if (io.format !== 'table') io.report({ type: 'end', exit_code: code });
   else if (io.terminal !== null) io.print(renderGroupStatus(oneLineIn(group)));
   else io.print(renderComponents(group.components));
+  if (io.format === 'table') io.print(await failureText(io.api, group));
   return code;
 }

@@ -26,11 +26,43 @@ import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.
 import { findTarget, isSameRelease, runningVersions, someNames, typesBehind } from './upgrade-target.ts';
 
 /** `hoodctl upgrade CHAIN VERSION`. Each step first looks for what an earlier run left, so it can be repeated. */
-export async function runUpgrade(
+export function runUpgrade(
   io: CommandIo,
   [chain = '', typed = '']: readonly string[],
   flags: UpgradeFlags,
 ): Promise<ExitCode> {
+  return withUpgrade(io, chain, typed, flags, (upgrade) => {
+    if (flags.out !== undefined) return writeManifest(upgrade, flags.out);
+    return flags.storeOnly ? storeOnly(upgrade) : roll(upgrade);
+  });
+}
+
+/** The manifest that `hoodctl upgrade` would use for one component of a group. */
+export function releaseForGroup(
+  io: CommandIo,
+  chain: string,
+  version: string,
+  flags: UpgradeFlags,
+): Promise<{ readonly manifest: ManifestView; readonly isCareful: boolean }> {
+  return withUpgrade(io.withoutReports(), chain, version, flags, async (upgrade) => {
+    const manifest = await ensureManifest(upgrade).catch((error: unknown) => {
+      const cause = asCliError(error);
+      if (!(cause instanceof CliError)) throw cause;
+      // The cause's own advice names flags that only `hoodctl upgrade` has.
+      const next = `hoodctl upgrade ${chain} ${version} --component ${upgrade.target.binary} --store-only, with --file or --url if needed`;
+      throw new CliError(cause.message, { next, cause });
+    });
+    return { manifest, isCareful: needsCanary(upgrade, manifest) };
+  });
+}
+
+async function withUpgrade<Result>(
+  io: CommandIo,
+  chain: string,
+  typed: string,
+  flags: UpgradeFlags,
+  work: (upgrade: Upgrade) => Promise<Result>,
+): Promise<Result> {
   requirePairs(flags);
   if (!/^\w[\w.+/-]{0,49}$/.test(typed)) throw new UsageError(`"${typed}" is not a version, such as v1.2.3 or latest.`);
   if (typed === 'latest' && (flags.releaseUrl || flags.image || flags.file)) {
@@ -47,7 +79,7 @@ export async function runUpgrade(
     // A plan that the calendar has selects a fork, and says nothing about the release that a manifest could contradict.
     const { forkPlan: _, ...others } = flags;
     const upgrade = { ...asked, fork, flags: fork === null ? flags : others };
-    return await (flags.out === undefined ? roll(upgrade) : writeManifest(upgrade, flags.out));
+    return await work(upgrade);
   } catch (error) {
     throw asCliError(error);
   }
@@ -57,6 +89,17 @@ async function writeManifest(upgrade: Upgrade, file: string): Promise<ExitCode> 
   await writeNewFile(file, (await draftManifest(upgrade)).content);
   const next = `add it to your configuration, or: hoodctl manifest push ${file}`;
   return end(upgrade, { exitCode: EXIT.done, sentence: `Written to ${file}.`, next });
+}
+
+async function storeOnly(upgrade: Upgrade): Promise<ExitCode> {
+  const { chain_profile_id: chain } = await ensureManifest(upgrade);
+  const components = `${upgrade.target.binary}=${upgrade.version} OTHER=VERSION`;
+  const next = `hoodctl group create --chain ${chain} --component ${components} --host-by-host --policy manual --start --watch`;
+  return end(upgrade, { exitCode: EXIT.done, sentence: 'No node was changed.', next });
+}
+
+function needsCanary({ target }: Upgrade, manifest: ManifestView): boolean {
+  return target.nodes.length > 1 || manifest.upgrade?.migration_type === 'breaking';
 }
 
 async function roll(upgrade: Upgrade): Promise<ExitCode> {
@@ -144,7 +187,7 @@ async function planAndStart(
   mayRepeat = true,
 ): Promise<RolloutDetail | ExitCode> {
   const { io, api, target, flags } = upgrade;
-  const isCareful = target.nodes.length > 1 || manifest.upgrade?.migration_type === 'breaking';
+  const isCareful = needsCanary(upgrade, manifest);
   const strategy = flags.strategy ?? (manifest.upgrade?.fork ? undefined : isCareful ? 'canary' : 'rolling');
   const names = { chain: manifest.chain_profile_id, type: typeOf(upgrade, manifest), upgrade: manifest.upgrade_id };
   const { file: _build, ...options } = flags;

@@ -37,6 +37,7 @@ export interface UpgradeFlags extends ReleaseFlags, Omit<RequestFlags, 'file'> {
   readonly allowHttp?: boolean;
   readonly replace?: boolean;
   readonly out?: string;
+  readonly storeOnly?: boolean;
   readonly yes?: boolean;
   readonly watch: boolean;
   readonly timeout?: number;
@@ -113,6 +114,7 @@ export function withUpgradeOptions(command: Command): Command {
     .option('--halt-config <path>', "with --halt-height: the nodes' app.toml, in which the rollout sets and clears it")
     .option('--replace', 'find the release again, and replace the manifest that an earlier run stored')
     .option('--out <file>', 'only write the manifest to this new file, to review, sign or commit it')
+    .addOption(new Option('--store-only', 'only verify and store the release, e.g. for a group').conflicts('out'))
     .option('-y, --yes', 'start without asking')
     .option('--no-watch', 'return once the rollout has started')
     .option('--timeout <duration>', 'stop watching after this time, e.g. 30m', duration)

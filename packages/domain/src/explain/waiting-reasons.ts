@@ -328,7 +328,10 @@ export const WAITING_REASONS = {
   component_gate: { from: 'group', next: 'Check those nodes. The next component starts when they are healthy.' },
   component_unhealthy: { from: 'group', next: 'Fix those nodes, then resume or skip the component, or roll back.' },
   component_failed: { from: 'group', next: 'Skip the component, or roll the group back.' },
-  component_paused: { from: 'group', next: 'Resolve the cause of the pause, then resume the group.' },
+  component_paused: {
+    from: 'group',
+    next: 'After a bad release, cancel the group or roll it back. Resume it only once the cause is fixed.',
+  },
   component_pausing: { from: 'group', next: NOTHING },
   component_resuming: { from: 'group', next: NOTHING },
   component_canceling: { from: 'group', next: NOTHING },
