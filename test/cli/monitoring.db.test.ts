@@ -14,7 +14,7 @@ import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { insertArmedFork, insertObservedRollout, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';
 import { insertNode } from '@hoodcloud/testkit/rows';
 import { setSigning } from '@hoodcloud/testkit/signing-rows';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 
 let api: ApiFixture;
 let db: Database;
@@ -98,6 +98,21 @@ describe('signing', () => {
       "
     `);
     expect((await hoodctl('overview')).out).toContain('4 of 8 validators signing, 1 jailed, 1 not signing, 2 unknown');
+  });
+
+  it('shows the keys of an Ethereum validator and the loss of some, and no column about jail', async () => {
+    await insertNode(db, { name: 'eth-1', chain_profile_id: 'eth', node_type: 'validator' });
+    onTestFinished(async () => {
+      await db.updateTable('nodes').set({ signing: null, node_type: 'full' }).where('name', '=', 'eth-1').execute();
+    });
+    const facts = (count: number) =>
+      ({ unit: 'epoch', missableBlocks: null, keys: { identity: `${count}`, count } }) as const;
+    await setSigning(db, 'eth-1', { ...facts(2), turns: '??S' }, await setSigning(db, 'eth-1', facts(4)));
+    await heard('eth-1', new Date());
+    const { out } = await hoodctl('signing --chain eth');
+    expect(out).toMatch(/^1 of 1 validator signing, 1 with keys missing\n/);
+    expect(out).toMatch(/MISSED +KEYS\neth-1 .* 0 of 98, 2 unknown +2 of 4\n! eth-1: Signing: only 2 of its 4 keys/);
+    expect((await hoodctl('node list --chain eth')).out).toContain('signing (2 of 4 keys)');
   });
 
   it('pages through exactly the nodes that have a signing status', async () => {

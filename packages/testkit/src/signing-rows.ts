@@ -1,6 +1,6 @@
 import type { Database } from '@hoodcloud/controlplane/db/database';
 import { json } from '@hoodcloud/controlplane/db/database';
-import type { SigningFacts } from '@hoodcloud/domain/signing/signing';
+import type { Signing, SigningFacts } from '@hoodcloud/domain/signing/signing';
 import { judgeSigning } from '@hoodcloud/domain/signing/signing-status';
 
 /**
@@ -11,7 +11,8 @@ export async function setSigning(
   db: Database,
   names: string,
   { turns = '', lastTurn = 4_181_000, ...differs }: Partial<SigningFacts> = {},
-): Promise<void> {
+  previous: Signing | null = null,
+): Promise<Signing> {
   const keys = { identity: '7B3A2EFE5B3FCDF819FCF52607314CEFE4754BB6', count: 1 };
   const facts: SigningFacts = {
     unit: 'block',
@@ -24,10 +25,11 @@ export async function setSigning(
     error: null,
     ...differs,
   };
-  const signing = judgeSigning(facts, { isRunning: true, isStuck: false }, null);
+  const signing = judgeSigning(facts, { isRunning: true, isStuck: false }, previous);
   await db
     .updateTable('nodes')
     .set({ signing: json(signing) })
     .where('name', 'like', names)
     .execute();
+  return signing;
 }

@@ -12,7 +12,7 @@ import {
 } from '@hoodcloud/contracts/http/component-text';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { JoinTokenView, NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
-import { SIGNING_LABELS } from '@hoodcloud/contracts/http/signing-text';
+import { signingLabel } from '@hoodcloud/contracts/http/signing-text';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { renderAge, renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { reasonLines } from '../output/reason-lines.ts';
@@ -29,7 +29,7 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
       (node.agent_outdated ? ' (outdated)' : ''),
     node.height,
     node.lag_blocks,
-    node.signing && SIGNING_LABELS[node.signing.status],
+    node.signing && signingLabel(node.signing),
     nodeVersionsText(node),
     renderAge(node.last_heartbeat_at, now),
     node.holds.map(({ kind, version }) => (kind === 'hold' ? 'held' : `pinned to ${version}`)).join(', '),

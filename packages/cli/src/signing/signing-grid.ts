@@ -5,6 +5,7 @@ import {
   cellsOf,
   haltedSigningText,
   hasCause,
+  keysText,
   legendCells,
   missableText,
   missedShareText,
@@ -55,20 +56,23 @@ export function renderValidators({ items, counts }: Pick<ValidatorPage, 'items' 
 }
 
 function renderGrid({ chain, unit, lastTurn, rows }: SigningGrid): string {
+  const hasKeys = rows.some(({ validator }) => keysText(validator.signing) !== null);
   const table = renderTable(
     [
       'validator',
       'status',
       lastTurn === null ? `last ${unit}s` : `${unit}s up to ${lastTurn}`,
       'missed',
-      'until jailed',
+      ...(unit === 'block' ? ['until jailed'] : []),
+      ...(hasKeys ? ['keys'] : []),
     ],
     rows.map(({ validator: { node_name, signing }, cells }) => [
       node_name,
       SIGNING_LABELS[signing.status],
       cellsText(cells),
       missedShareText(signing),
-      missableText(signing),
+      ...(unit === 'block' ? [missableText(signing)] : []),
+      ...(hasKeys ? [keysText(signing)] : []),
     ]),
   );
   const causes = rows.flatMap(({ validator: { node_name, signing } }) =>
@@ -79,7 +83,7 @@ function renderGrid({ chain, unit, lastTurn, rows }: SigningGrid): string {
 
 /** The lines of `hoodctl node show` about a validator. */
 export function signingPairs(signing: SigningView): [string, string | undefined][] {
-  const { summary, identity, keys, unit, turns, last_turn } = signing;
+  const { summary, identity, unit, turns, last_turn } = signing;
   const cells = cellsOf(signing, Math.min(COLUMNS, turns.length));
   const grid = `${cellsText(cells)}${unit === 'check' ? '' : ` up to ${last_turn}`}\n${legendText(cells)}`;
   return [
@@ -88,6 +92,6 @@ export function signingPairs(signing: SigningView): [string, string | undefined]
     ['Missed', missedShareText(signing) ?? undefined],
     ['Until jailed', missableText(signing) ?? undefined],
     ['Validator', identity ? oneLine(identity) : undefined],
-    ['Keys', keys === null || keys === 1 ? undefined : String(keys)],
+    ['Keys', keysText(signing) ?? undefined],
   ];
 }

@@ -27,7 +27,7 @@ export const CELL_LABELS: Readonly<Record<Cell, string>> = {
   F: 'some keys missed',
   M: 'missed',
   '-': 'not due',
-  '?': 'not read',
+  '?': 'unknown',
   [UNREPORTED]: 'not reported',
 };
 
@@ -53,7 +53,8 @@ export function notSigningText(counts: SigningCounts): string {
 /** `3 of 4 validators signing, 1 jailed` */
 export function signingCountsText(counts: SigningCounts): string {
   const signing = `${counts.signing.toLocaleString('en')} of ${counted(validatorTotal(counts), 'validator')} signing`;
-  return [signing, notSigningText(counts)].filter(Boolean).join(', ');
+  const missing = counts.keys_missing && `${counts.keys_missing.toLocaleString('en')} with keys missing`;
+  return [signing, missing, notSigningText(counts)].filter(Boolean).join(', ');
 }
 
 /** `1 jailed, 2 not signing`; empty if no validator is known to be losing rewards. */
@@ -67,16 +68,31 @@ export function haltedSigningText(counts: SigningCounts): string {
 }
 
 /** Whether its summary says more than its status. */
-export function hasCause({ status }: SigningView): boolean {
-  return status === 'not_signing' || status === 'unknown';
+export function hasCause({ status, keys_before }: SigningView): boolean {
+  return status === 'not_signing' || status === 'unknown' || keys_before !== undefined;
 }
 
-/** How many of the turns that were due and read it missed, such as `3 of 100`; null if there are none. */
+/** `4`, or `2 of 4` after a loss; null if it is unknown, or the single key of a chain on which that is the rule. */
+export function keysText({ keys, keys_before: before, unit }: SigningView): string | null {
+  if (keys === null || (keys === 1 && unit !== 'epoch')) return null;
+  return before === undefined ? String(keys) : `${keys} of ${before}`;
+}
+
+/** The status, such as `signing (2 of 4 keys)`. */
+export function signingLabel(signing: SigningView): string {
+  const keys = signing.keys_before === undefined ? null : keysText(signing);
+  return `${SIGNING_LABELS[signing.status]}${keys === null ? '' : ` (${keys} keys)`}`;
+}
+
+/** How many of the turns that were due and read it missed, and how many were not read, such as `3 of 98, 2 unknown`. */
 export function missedShareText({ turns }: SigningView): string | null {
   const marks = [...turns];
-  const [missed = 0, partly] = [MARKS.missed, MARKS.partly].map((one) => marks.filter((mark) => mark === one).length);
+  const [missed = 0, partly, unread] = [MARKS.missed, MARKS.partly, MARKS.unread].map(
+    (one) => marks.filter((mark) => mark === one).length,
+  );
   const due = missed + marks.filter(isSigned).length;
-  return due === 0 ? null : `${missed} of ${due}${partly ? `, ${partly} in part` : ''}`;
+  const parts = [due && `${missed} of ${due}`, partly && `${partly} in part`, unread && `${unread} unknown`];
+  return parts.filter(Boolean).join(', ') || null;
 }
 
 /** How many more blocks it can miss before it is jailed; null if that is unknown, out of date or beside the point. */

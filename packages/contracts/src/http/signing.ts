@@ -20,6 +20,11 @@ export const signingSchema = z
       .nullable()
       .describe("The validator's address, or a digest of its public keys if it loads several; null if unknown."),
     keys: z.number().int().nullable().describe('How many keys it has loaded; null if unknown.'),
+    keys_before: z
+      .number()
+      .int()
+      .optional()
+      .describe('How many keys it signed with, if it has lost some within the last 100 turns.'),
     turns: z
       .string()
       .describe(
@@ -57,6 +62,7 @@ export const signingCountsSchema = z.object({
   inactive: count.describe('Validators outside the active set, without a penalty.'),
   unknown: count.describe('Validators whose agent is offline or cannot read their signatures.'),
   unreported: count.describe('How many of the unknown ones have an agent that reports nothing about signing.'),
+  keys_missing: count.optional().describe('How many of the signing ones have lost some keys; absent if none has.'),
 });
 export type SigningCounts = z.infer<typeof signingCountsSchema>;
 

@@ -25,6 +25,7 @@ export function signingView(row: SigningRow, now: Date): SigningView | null {
     unit: signing?.unit ?? 'block',
     identity: (signing?.keys ?? signing?.signedAs)?.identity || null,
     keys: signing?.keys?.count ?? null,
+    ...(signing?.keyLoss && { keys_before: signing.keyLoss.before }),
     turns: signing?.turns ?? '',
     last_turn: signing?.lastTurn ?? 0,
     missable_blocks: signing?.missableBlocks ?? null,

@@ -21,6 +21,7 @@ export interface SigningTally {
   readonly status: SigningStatus;
   readonly nodes: number;
   readonly unreported: number;
+  readonly keys_missing: number;
 }
 
 type Row = Pick<
@@ -49,7 +50,8 @@ function validators({ chain_profile_id: chain, name, rollout_id: rollout }: Filt
 
 export async function tallySigning(db: Db, filter: Filter, now: Date): Promise<SigningTally[]> {
   const { rows } = await sql<SigningTally>`
-    select chain_profile_id as chain, status, count(*)::int as nodes, (count(*) - count(signing))::int as unreported
+    select chain_profile_id as chain, status, count(*)::int as nodes, (count(*) - count(signing))::int as unreported,
+           count(signing -> 'keyLoss')::int as keys_missing
       from ${validators(filter, now)} v group by 1, 2`.execute(db);
   return rows;
 }
@@ -59,6 +61,8 @@ export function signingCounts(tallies: readonly SigningTally[]): SigningCounts {
   for (const one of tallies) {
     counts[one.status] += one.nodes;
     counts.unreported += one.unreported;
+    if (one.status === 'signing' && one.keys_missing > 0)
+      counts.keys_missing = (counts.keys_missing ?? 0) + one.keys_missing;
   }
   return counts;
 }

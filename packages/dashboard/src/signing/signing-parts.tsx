@@ -22,7 +22,8 @@ export const SIGNING_TONES: Readonly<Record<SigningStatus, string>> = {
 
 /** The tone of the worst status. It is green only if every validator signs. */
 export function countsTone(counts: SigningCounts): string {
-  return SIGNING_TONES[WORST_FIRST.find((name) => name !== 'signing' && counts[name] > 0) ?? 'signing'];
+  const worst = WORST_FIRST.find((name) => name !== 'signing' && counts[name] > 0);
+  return SIGNING_TONES[worst ?? (counts.keys_missing ? 'unknown' : 'signing')];
 }
 
 export function SigningMark({

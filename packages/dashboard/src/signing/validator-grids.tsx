@@ -4,6 +4,7 @@ import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import {
   haltedSigningText,
   hasCause,
+  keysText,
   missableText,
   missedShareText,
   reportsSigning,
@@ -62,7 +63,9 @@ export function ValidatorGrids({
               Missed
             </span>
             <span className="signing-figure" aria-hidden>
-              {grid.rows.some(({ validator }) => missableText(validator.signing)) && 'Until jailed'}
+              {grid.unit === 'epoch'
+                ? 'Keys'
+                : grid.rows.some(({ validator }) => missableText(validator.signing)) && 'Until jailed'}
             </span>
           </div>
           <ul aria-label={`Validators of ${grid.chain}`}>
@@ -114,7 +117,11 @@ function Row({
             isStale={!isCurrent || signing.status === 'unknown'}
           />
           <RowFigure name="Missed" value={missedShareText(signing)} />
-          <RowFigure name="Until jailed" value={missableText(signing)} />
+          {grid.unit === 'epoch' ? (
+            <RowFigure name="Keys" value={keysText(signing)} />
+          ) : (
+            <RowFigure name="Until jailed" value={missableText(signing)} />
+          )}
         </>
       )}
       {hasCause(signing) && (

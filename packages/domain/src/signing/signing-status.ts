@@ -25,7 +25,18 @@ export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Si
   };
   const [status, cause] = statusOf(known, node);
   const signedAs = status === 'signing' ? (facts.keys ?? known.signedAs ?? UNNAMED) : known.signedAs;
-  return { ...known, status, cause, signedAs };
+  const keyLoss = keyLossOf(facts, previous);
+  const missing = status === 'signing' && keyLoss && facts.keys;
+  const note = missing ? `only ${missing.count} of its ${keyLoss.before} keys are loaded` : cause;
+  return { ...known, status, cause: note, signedAs, ...(keyLoss && { keyLoss }) };
+}
+
+/** The remaining keys attest as if nothing had happened. Keys are also removed on purpose, so the loss expires. */
+function keyLossOf({ keys, lastTurn }: SigningFacts, previous: Signing | null): Signing['keyLoss'] {
+  const earlier = previous?.keyLoss && lastTurn - previous.keyLoss.turn < TURNS_KEPT ? previous.keyLoss : undefined;
+  if (keys === null) return earlier;
+  const loss = earlier ?? { before: previous?.signedAs?.count ?? 0, turn: lastTurn };
+  return loss.before > 1 && keys.count < loss.before ? loss : undefined;
 }
 
 /** Stands for the keys of a client that does not name them. */

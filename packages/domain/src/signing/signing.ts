@@ -28,8 +28,10 @@ export interface SigningFacts extends Turns {
 /** The verdict on a heartbeat. `standing` is the last one that was known. */
 export interface Signing extends SigningFacts {
   readonly status: SigningStatus;
-  /** Why it is not signing, or why that is unknown. */
+  /** Why it is not signing, why that is unknown, or which keys are missing. */
   readonly cause: string | null;
   /** The keys with which it was last seen signing; null if it never was. */
   readonly signedAs: SigningKeys | null;
+  /** How many keys it signed with before it lost some, and the turn at which that was first seen. */
+  readonly keyLoss?: { readonly before: number; readonly turn: number };
 }
