@@ -253,7 +253,8 @@ describe('hoodctl upgrade', () => {
     expect(text).toMatch(/matches node.tgz.sha256.*member: bin\/cometbft\nlayout: directory/s);
     expect(await rig.manifests(chain)).toEqual([]);
     await writeFile(out, `\ufeff${text.replaceAll('\n', '\r\n')}`);
-    expect((await rig.hoodctl(['manifest', 'push', out])).code).toBe(0);
+    const pushed = await rig.hoodctl(['manifest', 'push', out]);
+    expect(pushed).toMatchObject({ code: 0, err: expect.stringContaining('--component cometbft') });
     expect(await rig.manifests(chain)).toMatchObject([{ content_hash: `sha256:${sha256(await readFile(out))}` }]);
   });
 

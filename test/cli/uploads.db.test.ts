@@ -59,7 +59,10 @@ describe('hoodctl upgrade --file', () => {
     const chain = await rig.chain({ nodes: [AMD64, ARM64] });
     const archive = await packFiles({ 'bin/cometbft': elf('other', 'arm64'), 'bin/tool': elf('tool') });
     const words = ['--file', file('a.tar.gz', archive), '--file', file('cometbft', BUILD)];
-    expect(await upgrade(chain, ...words)).toMatchObject({ code: 4, err: expect.stringContaining('Uploading') });
+    expect(await upgrade(chain, ...words)).toMatchObject({
+      code: 4,
+      err: expect.stringMatching(/Uploading .*\(\d+ bytes\)/),
+    });
     expect(await artifactsOf(chain)).toMatchObject({
       'linux/amd64': { url: urlOf('cometbft', BUILD), checksum: `sha256:${sha256(BUILD)}` },
       'linux/arm64': { url: urlOf('a.tar.gz', archive), member: 'bin/cometbft' },
@@ -106,7 +109,7 @@ describe('hoodctl upgrade --file', () => {
       [[join(folder, 'missing')], 'There is no file', 2],
       [[folder], 'is not a file', 2],
       [[file('empty', '')], 'is empty', 2],
-      [[huge], 'the limit is 1024.0 MB', 2],
+      [[huge], 'the limit is 1.0 GB', 2],
     ];
     for (const [words, message, code] of cases) {
       expect(await upgrade(chain, '--file', ...words)).toMatchObject(refusal(message, code));

@@ -86,11 +86,14 @@ it('names the nodes that do not know the fork in hoodctl, the feed and the metri
   expect(fork).toMatchObject({ state: 'scheduled', prepared: false, nodes: { total: 5, upgraded: 1 } });
 
   const list = await upcoming('--chain', 'mix', '--check');
-  const rest = 'mix-b (does not know it), mix-c (cannot tell), mix-d (cannot tell), mix-e (cannot tell)';
   expect(list.out).toMatch(
     /mix +Fulu +scheduled .*2099-01-03 00:00:00 UTC .* 1 of 5 nodes know it, cannot tell for 3\n/,
   );
-  expect(list).toMatchObject({ code: 3, err: `Not ready for mix/Fulu: ${rest}.\n` });
+  expect(list).toMatchObject({
+    code: 3,
+    err: expect.stringContaining('mix/Fulu: mix-b (teku does not know it), mix-c (geth '),
+  });
+  expect(list.err).toContain('mix-d (geth cannot be asked: its agent is offline), mix-e (teku ');
   const { out } = await upcoming('show', 'mix/Fulu');
   expect(out).toMatch(/^Not ready +mix-b: teku does not know it\n +mix-c: cannot tell; geth .* older than 0\.3\.0/m);
   expect(out).toContain('mix-d: cannot tell; geth cannot be asked: its agent is offline');
@@ -103,7 +106,7 @@ it('names the nodes that do not know the fork in hoodctl, the feed and the metri
     DTSTART: '20990103T000000Z',
     SUMMARY: expect.stringContaining('1 of 5 nodes know it'),
   });
-  expect(event.DESCRIPTION).toContain('Not ready: mix-b (does not know it)');
+  expect(event.DESCRIPTION).toContain('Not ready: mix-b (teku does not know it)');
   const registry = new Registry();
   await calendarMetrics(db, new ChainFiles(fixture.api.snapshots), registry).run(new Date(AT - HOUR));
   expect((await registry.metrics()).split('\n')).toEqual(
@@ -123,7 +126,9 @@ it('pages before the time, and again for each node that missed it, until all fol
   await chain.report('a', { geth: KNOWS });
   await chain.report('b', { geth: UNAWARE });
   await chain.at(START);
-  const summary = expect.stringContaining('1 of 2 nodes know it, unconfirmed. Not ready: late-b (does not know it).');
+  const summary = expect.stringContaining(
+    '1 of 2 nodes know it, unconfirmed. Not ready: late-b (geth does not know it).',
+  );
   expect(await chain.incidents()).toMatchObject([{ category: 'upgrade_not_ready', severity: 'warning', summary }]);
   expect(fixture.posts('pagerduty')).toEqual([]);
   await chain.at(AT - 5 * HOUR);

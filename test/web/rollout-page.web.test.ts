@@ -49,7 +49,7 @@ it("a rollout shows each node's phases and downtime, and the canary beside the r
   const { page } = tab;
   await open('gaia', await insertObservedRollout(api.database.db, 'gaia'));
   const rows = page.getByRole('list', { name: 'Phases of each node' }).getByRole('listitem');
-  await rows.first().getByText('(4.0 s downtime)').waitFor();
+  await rows.first().getByText('(4.0 s from stop to start)').waitFor();
   expect(await rows.first().getByRole('img').getAttribute('aria-label')).toContain(
     'preparing 14 s, stopping 3 s, installing 1 s, starting 10 s, health check 1 min',
   );
@@ -65,7 +65,7 @@ it("a rollout shows each node's phases and downtime, and the canary beside the r
   expect(await pageProblems(tab, 'rollout-history')).toEqual([]);
 
   await page.getByLabel('Order of the timeline').selectOption('downtime');
-  await rows.first().getByText('(10.0 s downtime)').waitFor();
+  await rows.first().getByText('(10.0 s from stop to start)').waitFor();
 });
 
 it('an override is given for a chosen time, and a waiting node is held and released', async () => {

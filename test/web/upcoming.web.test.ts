@@ -153,7 +153,7 @@ it('a fork by time says how many nodes know it and names the rest', async () => 
   await insertTimedFork(api);
   await tab.page.reload();
   await link('Upcoming').click();
-  await tab.page.getByText('Not ready: eth-3 (does not know it)').waitFor();
+  await tab.page.getByText('Not ready: eth-3 (teku does not know it)').waitFor();
   await link('ethereum: Fulu').click();
   const text = await region('Nodes that are not ready').textContent();
   expect(text).toMatch(/2 of 3 nodes know it[\s\S]*eth-3[\s\S]*teku does not know it/);

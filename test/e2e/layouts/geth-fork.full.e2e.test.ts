@@ -84,9 +84,9 @@ systemctl start ${name}`);
 
     const list = await hoodctl('upcoming', '--check');
     expect(list).toMatchObject({ code: 3, stdout: expect.stringContaining('1 of 2 nodes know it') });
-    expect(list.stderr).toContain('geth-b (does not know it)');
+    expect(list.stderr).toContain('geth-b (geth does not know it)');
     expect((await hoodctl('upcoming', 'show', id.slice(0, 8))).stdout).toContain('Only geth-a has named this fork');
-    const summary = expect.stringContaining('geth-b (does not know it)');
+    const summary = expect.stringContaining('geth-b (geth does not know it)');
     await untilIncident({ category: 'upgrade_not_ready', severity: 'critical', summary });
   }, 300_000);
 

@@ -3,6 +3,7 @@ import { GITHUB_API_URL, GithubReleases } from '@hoodcloud/contracts/releases/gi
 import { ReleaseError, type ReleaseErrorCode } from '@hoodcloud/contracts/releases/release-error';
 import type { ReleaseAccess } from '@hoodcloud/contracts/releases/release-question';
 import { NO_TLS } from '@hoodcloud/domain/network/network-error';
+import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
@@ -11,8 +12,6 @@ import { CliError, UsageError } from '../core/cli-error.ts';
 
 const REDRAW_MS = 100;
 const LINE_EVERY_MS = 5000;
-
-const megabytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
 
 /** Shows one download: as a line that is redrawn on a terminal, and otherwise as a line or object every few seconds. */
 class DownloadProgress {
@@ -31,9 +30,9 @@ class DownloadProgress {
     const now = performance.now();
     if (received !== total && now - this.#shownAt < (this.#redraws ? REDRAW_MS : LINE_EVERY_MS)) return;
     this.#shownAt = now;
-    const share = total === null ? '' : ` of ${megabytes(total)}`;
+    const share = total === null ? '' : ` of ${bytesText(total)}`;
     const percent = total === null ? '' : ` (${Math.floor((100 * received) / total)} %)`;
-    const text = oneLine(`${megabytes(received)}${share} MB${percent} ${this.#name}`);
+    const text = oneLine(`${bytesText(received)}${share}${percent} ${this.#name}`);
     const { err } = this.#io.context;
     // A line that wraps cannot be redrawn.
     if (this.#redraws) err.write(`\r\x1b[K  ${text.slice(0, (err.columns || 80) - 3)}`);

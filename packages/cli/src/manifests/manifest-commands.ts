@@ -190,7 +190,8 @@ async function pushManifest(
   const body: PutManifestInput = { content, replace, ...(signature && { signature }), ...(reason && { reason }) };
   const stored = await io.api.put<ManifestView>(PATHS.chainManifest(chain_profile_id, upgrade_id), body);
   io.answer(stored, (manifest) => `Stored ${manifest.file}\n`);
-  io.remark(`Next: hoodctl upgrade ${chain_profile_id} ${stored.upgrade?.target_version}`);
+  const { target_version: version, binary_name: binary } = stored.upgrade ?? {};
+  io.remark(`Next: hoodctl upgrade ${chain_profile_id} ${version}${binary ? ` --component ${binary}` : ''}`);
 }
 
 function namesOf(file: string, bytes: Buffer): { chain_profile_id: string; upgrade_id: string } {

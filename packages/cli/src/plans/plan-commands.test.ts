@@ -55,7 +55,7 @@ it('a plan shows diffs, what the artifact is, how long it takes and how much is 
   for (const line of [
     'Hooks           compact after the install, before the start: {binary} db (timeout 60 s; cannot be undone)',
     'Found           92.4 MB, reachable from here',
-    'Duration        about 5 min 20 s in total, 1 min 20 s per node, including 2.1 s of downtime (based on the median of 14 past upgrades)',
+    'Duration        about 5 min 20 s in total, 1 min 20 s per node, including 2.1 s from stop to process start (based on the median of 14 past upgrades)',
     'First start     2026-12-05 21:00:00 UTC. Now: Frozen until then. (3 nodes)',
     'Availability    At most 2 of 5 nodes are down at a time. At most 1 of 2 nodes in zone eu is down at a time.',
     '/etc/c.toml changes on validator-1',

@@ -11,7 +11,11 @@ import { renderTable } from '../output/table.ts';
 
 /** `timeline` and `metrics`. */
 export function addHistoryCommands(rollout: Command, act: Act): void {
-  commandWithId(rollout, 'timeline', "show how long each phase of each node's upgrade took, and its downtime")
+  commandWithId(
+    rollout,
+    'timeline',
+    "show how long each phase of each node's upgrade took, and the time from stop to process start",
+  )
     .addOption(new Option('--order <order>', 'which nodes come first').choices(['first', 'latest', 'downtime']))
     .action(act<{ order?: string }>(timeline));
   commandWithId(
@@ -30,7 +34,7 @@ async function timeline(io: CommandIo, [given = '']: readonly string[], { order 
     node.downtime_ms === null ? null : downtimeText(node.downtime_ms),
     phasesText(attemptSpans(node, io.context.now().getTime())),
   ];
-  io.answer(items, (nodes) => renderTable(['node', 'status', 'downtime', 'phases'], nodes.map(rowOf)));
+  io.answer(items, (nodes) => renderTable(['node', 'status', 'stop to start', 'phases'], nodes.map(rowOf)));
   if (items.length === 0) io.remark('No node has started yet.');
 }
 

@@ -114,7 +114,7 @@ export function renderRolloutNodes(rollout: RolloutView, nodes: readonly Rollout
     'phase',
     'attempt',
     'height',
-    'downtime',
+    'stop to start',
     ...(hasMissed ? ['missed'] : []),
     'reason',
   ];

@@ -1,5 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
+import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { parseUploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
@@ -7,7 +8,7 @@ import type { Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { CliError } from '../core/cli-error.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
-import { readLocalFile, sizeText, uploadFile } from './upload-file.ts';
+import { readLocalFile, uploadFile } from './upload-file.ts';
 
 interface Why {
   readonly reason?: string;
@@ -53,7 +54,7 @@ async function list(io: CommandIo): Promise<void> {
   const row = (upload: UploadView): string[] => [
     bareSha256(upload.checksum).slice(0, SHORT_CHECKSUM),
     upload.name,
-    sizeText(upload.size_bytes),
+    bytesText(upload.size_bytes),
     upload.chain_profile_id,
     `${renderAge(upload.created_at, io.context.now())} by ${upload.created_by}`,
     upload.needed_by.length > 0 ? `for ${upload.needed_by.join(', ')}` : `until ${upload.kept_until}`,

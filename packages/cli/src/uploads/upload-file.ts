@@ -5,6 +5,7 @@ import { basename } from 'node:path';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { UploadView } from '@hoodcloud/contracts/http/stored-manifests';
+import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { MAX_STORED_BYTES, type UploadAddress, uploadName, uploadUrl } from '@hoodcloud/domain/release/stored-file';
 import { ApiError } from '../api/problem.ts';
@@ -26,8 +27,6 @@ export interface UploadOptions {
   readonly reason?: string | undefined;
 }
 
-export const sizeText = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MB`;
-
 /** Reads `[platform=]value`. */
 export function splitPlatform(text: string): { readonly platform: string | undefined; readonly value: string } {
   const [, platform, value = ''] = /^(?:([a-z0-9]+\/[a-z0-9]+)=)?(.*)$/s.exec(text) ?? [];
@@ -42,7 +41,7 @@ export async function readLocalFile(path: string, signal: AbortSignal): Promise<
     if (!found.isFile()) throw new UsageError(`${path} is not a file. Name the binary, or an archive of it.`);
     if (found.size === 0) throw new UsageError(`${path} is empty.`);
     if (found.size > MAX_STORED_BYTES) {
-      throw new UsageError(`${path} has ${sizeText(found.size)}, and the limit is ${sizeText(MAX_STORED_BYTES)}.`, {
+      throw new UsageError(`${path} has ${bytesText(found.size)}, and the limit is ${bytesText(MAX_STORED_BYTES)}.`, {
         next: 'compress it, or let hosts download it from a server of your own',
       });
     }
@@ -73,7 +72,7 @@ export async function uploadFile(
     io.remark(`The control plane already has ${path}`);
     return { ...known, name, url };
   }
-  io.remark(`Uploading ${path} (${sizeText(size)})`);
+  io.remark(`Uploading ${path} (${bytesText(size)})`);
   const content = { [Symbol.asyncIterator]: () => createReadStream(path)[Symbol.asyncIterator]() };
   try {
     return await io.api.putFile<UploadView>(PATHS.chainUpload(chain, sha256, name), { content, size }, { reason });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
+import { reasonView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
 import { renderProgressLine } from './progress-line.ts';
 
 it('shows progress, active nodes and waiting reasons in one line', () => {
@@ -13,6 +13,12 @@ it('shows progress, active nodes and waiting reasons in one line', () => {
   expect(renderProgressLine(rolloutView(), [done, moving])).toBe(
     'running: 1 of 4 succeeded · validator-2 preparing · chain height 7 · In progress: 1 node (batch 1).',
   );
+});
+
+it('says what a health check waits for', () => {
+  const why = [reasonView('health_window', { until: '2026-01-01T00:01:00Z' })];
+  const checked = rolloutNodeView({ status: 'validating', why });
+  expect(renderProgressLine(rolloutView(), [checked])).toContain('2026-01-01T00:01:00Z');
 });
 
 it('counts the nodes that a rollback has restored', () => {

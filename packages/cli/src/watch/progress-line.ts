@@ -1,7 +1,7 @@
 import { phaseText } from '@hoodcloud/contracts/http/event-text';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { besideFork, progressOf } from '@hoodcloud/contracts/http/view-text';
+import { besideFork, nodeMessagesOf, progressOf } from '@hoodcloud/contracts/http/view-text';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { bestHeight } from '../screen/screen-lines.ts';
@@ -11,8 +11,10 @@ export function renderProgressLine(rollout: RolloutDetail, nodes: readonly Rollo
   const height = bestHeight(nodes);
   const moving = nodes
     .filter(({ status }) => isInFlight(status))
-    .map(({ node_name, upgrade_phase, status, command }) => {
-      const note = command?.note ? ` (${command.note})` : '';
+    .map((node) => {
+      const { node_name, upgrade_phase, status, command } = node;
+      const detail = status === 'validating' ? nodeMessagesOf(node) : command?.note;
+      const note = detail ? ` (${detail})` : '';
       return `${node_name} ${phaseText(upgrade_phase ?? status)}${note}`;
     });
   // What an operator asked for is printed as an event.

@@ -38,7 +38,7 @@ it('totals what the attempts cost, unless a node may still be down', () => {
   const missed = { count: 2, unit: 'block', at_least: false } as const;
   const undone = rolloutNodeView({ status: 'rolled_back', downtime_ms: 4200, missed });
   const done = rolloutNodeView({ status: 'succeeded', downtime_ms: 700, missed });
-  expect(costText([done, undone])).toBe('Longest downtime: 4.2 s. Missed in total: 4 blocks.');
+  expect(costText([done, undone])).toBe('Longest time from stop to process start: 4.2 s. Missed in total: 4 blocks.');
   expect(costText([done, { ...undone, missed: null }])).toContain('at least 2');
   expect(costText([done, rolloutNodeView({ status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' })])).toBe('');
 });

@@ -83,5 +83,5 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
       at_least: counted.length < stopped.length || counted.some(({ at_least }) => at_least),
     },
   );
-  return `Longest downtime: ${downtimeText(longest)}.${total ? ` Missed in total: ${total}.` : ''}`;
+  return `Longest time from stop to process start: ${downtimeText(longest)}.${total ? ` Missed in total: ${total}.` : ''}`;
 }

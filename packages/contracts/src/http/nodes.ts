@@ -316,7 +316,9 @@ export const nodeUpgradeSchema = z
     duration_ms: count.nullable().describe('How long the attempt took, in milliseconds; null until it finishes.'),
     downtime_ms: count
       .nullable()
-      .describe('How long the node was not running, in milliseconds; null if the agent has not reported it.'),
+      .describe(
+        'The time from the stop until the process started, in milliseconds, without the time until it served again; null if the agent has not reported it.',
+      ),
     missed: missedTurnsSchema,
     has_log: z
       .boolean()

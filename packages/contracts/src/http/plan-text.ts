@@ -25,7 +25,7 @@ export function artifactText({ state, size_bytes: size, remark }: PlannedArtifac
 function estimateText({ estimate }: Pick<RolloutPlanView, 'estimate'>): string {
   const { past_upgrades: past, node_ms, downtime_ms, rollout_ms } = estimate;
   if (node_ms === null || rollout_ms === null) return 'not known: no past rollouts of this binary on this chain';
-  const down = downtime_ms === null ? '' : `, including ${downtimeText(downtime_ms)} of downtime`;
+  const down = downtime_ms === null ? '' : `, including ${downtimeText(downtime_ms)} from stop to process start`;
   const from = past === 1 ? '1 past upgrade' : `the median of ${past} past upgrades`;
   return `about ${renderDuration(rollout_ms)} in total, ${renderDuration(node_ms)} per node${down} (based on ${from})`;
 }

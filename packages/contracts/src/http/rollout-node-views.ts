@@ -139,7 +139,7 @@ export const rolloutNodeSchema = z
       .int()
       .nullable()
       .describe(
-        'How long the node was not running, in milliseconds; null if the agent has not reported it. For an upgrade that was undone, the time from its stop until the previous version started.',
+        'The time from the stop until the process started, in milliseconds, without the time until it served again; null if the agent has not reported it. For an upgrade that was undone, the time from its stop until the previous version started.',
       ),
   })
   .meta({ id: 'RolloutNode' });

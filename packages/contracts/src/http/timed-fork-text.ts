@@ -11,10 +11,10 @@ export const FORK_GAP_WORDS: Readonly<Record<ForkGap, string>> = {
 
 const MOST_NAMED = 10;
 
-/** Such as `rpc-2 (does not know it), rpc-3 (cannot tell)`; null unless it is a fork by time with such nodes. */
+/** Such as `rpc-2 (geth does not know it)`; null unless it is a fork by time with such nodes. */
 export function unreadyNodesText({ timed_fork: fork }: UpcomingUpgradeView): string | null {
   if (!fork?.not_ready.length) return null;
-  return someNames(fork.not_ready.map(({ node_name, status }) => `${node_name} (${FORK_GAP_WORDS[status]})`));
+  return someNames(fork.not_ready.map(({ node_name, reason }) => `${node_name} (${reason})`));
 }
 
 /** The first names of a list, and how many more there are. */

@@ -52,7 +52,7 @@ function Upgrade({ nodeId, one }: { readonly nodeId: string; readonly one: NodeU
           ['Reason', one.error_message ?? one.reason?.sentence],
           ['Started', one.started_at && <Ago key="began" at={one.started_at} />],
           ['Duration', duration_ms !== null && renderDuration(duration_ms)],
-          ['Downtime', downtime_ms !== null && downtimeText(downtime_ms)],
+          ['Stop to start', downtime_ms !== null && downtimeText(downtime_ms)],
           ['Missed', missedText(one.missed)],
           ['Attempts', one.attempts > 1 && one.attempts],
         ]}

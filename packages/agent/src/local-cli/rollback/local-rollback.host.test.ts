@@ -42,7 +42,7 @@ describe.skipIf(!dockerAvailable())('the local CLI on a host without control pla
     const { code, stdout, stderr } = await host.hand('rollback', '--yes');
     expect({ code, stderr, stdout }).toMatchObject({ code: 0 });
     expect(stdout).toContain(says);
-    expect(stdout).toMatch(new RegExp(`✓ app runs ${to} .* again, down for`));
+    expect(stdout).toMatch(new RegExp(`✓ app runs ${to} .* again, .* s from stop to process start`));
     expect(await node.runs()).toBe(node.releases[to].checksum);
     expect(await node.host.readFile(CONFIG)).toBe(configOf(to));
   }

@@ -36,7 +36,7 @@ longTest('is performed by the running agent without a download, and reported to 
   expect(await rollBack({}, 'y')).toBe(0);
   expect(said[0]).toContain('The running agent performs the rollback.');
   expect(said[0]).toMatch(/Installed {2}v2\.0\.0 .*\nRestores {3}v1\.0\.0 /);
-  expect(said.at(-1)).toMatch(/✓ node runs v1\.0\.0 .* again, down for/);
+  expect(said.at(-1)).toMatch(/✓ node runs v1\.0\.0 .* again, .* s from stop to process start/);
   expect(await host.file('etc', 'config.toml')).toBe('peers = 10\n');
   expect(await host.resultOf('by-hand.node')).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: old });
   await expect.poll(runningNow, { timeout: 30_000 }).toBe(old);

@@ -119,7 +119,7 @@ function dataText(
 }
 
 function resultText({ binary_name, to }: RollbackPreview, result: CommandResult, done: boolean): string {
-  const down = result.downtimeMs > 0 ? `, down for ${(result.downtimeMs / 1000).toFixed(1)} s` : '';
+  const down = result.downtimeMs > 0 ? `, ${(result.downtimeMs / 1000).toFixed(1)} s from stop to process start` : '';
   if (done && result.leftStopped) return `✓ ${binary_name} is ${versionText(to)} again, left stopped as it was.`;
   if (done) return `✓ ${binary_name} runs ${versionText(to)} again${down}.`;
   if (result.outcome === Outcome.ROLLED_BACK) {

@@ -15,7 +15,7 @@ const PAGE = 12;
 const ORDERS: readonly { value: Order; label: string }[] = [
   { value: 'first', label: 'First started' },
   { value: 'latest', label: 'Last started' },
-  { value: 'downtime', label: 'Longest downtime' },
+  { value: 'downtime', label: 'Longest stop to start' },
 ];
 
 /** The phases of the nodes over time, a page at a time. Each page has its own axis, so a short downtime stays visible. */
@@ -104,5 +104,5 @@ function PageButton({
 function summaryOf({ started_nodes: started, downtime }: RolloutTimeline): string {
   const nodes = started === 1 ? '1 node has started.' : `${started.toLocaleString('en')} nodes have started.`;
   if (downtime === null) return nodes;
-  return `${nodes} Downtime: median ${downtimeText(downtime.median_ms)}, longest ${downtimeText(downtime.longest_ms)}.`;
+  return `${nodes} From stop to process start: median ${downtimeText(downtime.median_ms)}, longest ${downtimeText(downtime.longest_ms)}.`;
 }

@@ -53,7 +53,7 @@ export function PhaseChart({
             <Track spans={spans} origin={originOf(spans)} length={length} />
             <span className="phase-result">
               {node.status === 'succeeded' && node.downtime_ms !== null ? null : <StatusMark status={node.status} />}
-              {node.downtime_ms !== null && ` (${downtimeText(node.downtime_ms)} downtime)`}
+              {node.downtime_ms !== null && ` (${downtimeText(node.downtime_ms)} from stop to start)`}
             </span>
           </li>
         ))}
@@ -90,7 +90,7 @@ function Track({
 export function PhaseLegend() {
   return (
     <ul className="bar-legend phase-legend" aria-hidden>
-      {[...Object.entries(PHASE_NAMES), ['down', 'downtime']].map(([phase, name]) => (
+      {[...Object.entries(PHASE_NAMES), ['down', 'stop to start']].map(([phase, name]) => (
         <li key={phase}>
           <i data-phase={phase} />
           {name}

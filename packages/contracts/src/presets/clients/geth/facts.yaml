@@ -1,5 +1,5 @@
 ran:
-  upgrade: v1.16.9 to v1.17.10
+  upgrade: v1.16.9 to v1.17.10 after `geth db compact` with v1.17.10, which otherwise exits on the older `--dev` data
   on: 2026-12-27
 read:
   source: ethereum/go-ethereum@02b73d4ea7 of 2026-08-20
