@@ -8,14 +8,41 @@ import type { ApiClient } from '../api/api-client.ts';
 
 const MOST_NODES = 5;
 
+interface ComponentNode {
+  /** Such as `geth v1.17.1`. */
+  readonly release: string;
+  readonly node: RolloutNodeView;
+}
+
+/** The health check of a host covers all its components, so what they all report is said once and blames none. */
+function linesOf(nodes: readonly ComponentNode[], text: (node: RolloutNodeView) => string): string[] {
+  const releases = new Map<string, string[]>();
+  for (const { release, node } of nodes) {
+    const rest = `on ${node.node_name}: ${text(node)}`;
+    releases.set(rest, [...(releases.get(rest) ?? []), release]);
+  }
+  return [...releases].map(([rest, names]) => `${names.join(' + ')} ${rest}`);
+}
+
+/** The failures, and the commands for the logs of the first failed node. */
+export function failureLines(failures: readonly ComponentNode[]): string[] {
+  const ofFirst = failures.filter(({ node }) => node.node_name === failures[0]?.node.node_name);
+  return [
+    ...linesOf(failures, (node) => `${attemptStatusText(node)}. ${node.error_message}`).map((line) => `✗ ${line}`),
+    ...ofFirst.map(
+      ({ release, node }) => `Next: hoodctl rollout logs ${node.rollout_id} ${node.node_name}   (${release})`,
+    ),
+  ];
+}
+
 /** The first few nodes of each component that have one of the statuses. */
 async function nodesIn(api: ApiClient, components: readonly ComponentProgress[], statuses: readonly string[]) {
-  const found: { readonly what: string; readonly node: RolloutNodeView }[] = [];
+  const found: ComponentNode[] = [];
   for (const { rollout_id: id, binary_name, target_version } of components) {
     if (id === null) continue;
     for (const status of statuses) {
       const { items } = await api.get<Page<RolloutNodeView>>(PATHS.rolloutNodes(id), { status, limit: MOST_NODES });
-      found.push(...items.map((node) => ({ what: `${binary_name} ${target_version} on ${node.node_name}`, node })));
+      found.push(...items.map((node) => ({ release: `${binary_name} ${target_version}`, node })));
     }
   }
   return found;
@@ -24,7 +51,7 @@ async function nodesIn(api: ApiClient, components: readonly ComponentProgress[],
 /** What the running health checks wait for. */
 export async function healthCheckLines(api: ApiClient, { components }: RolloutGroupStatusView): Promise<string[]> {
   const running = components.filter(({ status }) => status === 'running');
-  return (await nodesIn(api, running, ['validating'])).map(({ what, node }) => `${what}: ${nodeMessagesOf(node)}`);
+  return linesOf(await nodesIn(api, running, ['validating']), nodeMessagesOf);
 }
 
 /** Which component failed on which node and why, and the commands that follow; empty if none has failed. */
@@ -34,13 +61,10 @@ export async function failureText(api: ApiClient, { id, status, components }: Ro
   const failures = (await nodesIn(api, suspects, ['failed', 'rolled_back'])).filter(
     ({ node }) => node.error_message !== null && node.status_reason?.code !== 'other_component_failed',
   );
-  const [first] = failures;
-  if (first === undefined) return '';
+  if (failures.length === 0) return '';
   const end = components.some(({ succeeded_nodes }) => succeeded_nodes > 0) ? 'rollback' : 'cancel';
-  const { rollout_id, node_name } = first.node;
   return [
-    ...failures.map(({ what, node }) => `✗ ${what}: ${attemptStatusText(node)}. ${node.error_message}`),
-    `Next: hoodctl rollout logs ${rollout_id} ${node_name}`,
+    ...failureLines(failures),
     ...(status === 'paused' ? [`If the release is at fault: hoodctl group ${end} ${id}`] : []),
   ]
     .map((line) => `${oneLine(line)}\n`)
