@@ -46,7 +46,9 @@ export class DevPlane {
   async start(): Promise<void> {
     const child = this.#child;
     child.start();
-    await until(`${child.name} to be ready`, async () => !child.running || this.state.pid === child.pid);
+    await until(`${child.name} to be ready`, async () => !child.running || this.state.pid === child.pid).catch(
+      (cause: unknown) => Promise.reject(new Error(`${child.name} is not ready:\n${child.logTail()}`, { cause })),
+    );
     if (!child.running) throw new Error(`${child.name} exited:\n${child.logTail()}`);
   }
 
