@@ -78,3 +78,14 @@ it('plans again if a node changes while the operator reads the plan', async () =
   expect([code, err]).toEqual([0, expect.stringContaining('leaving was to be upgraded and would be skipped now')]);
   expect(out).toMatch(/Batch 1.*leaving.*Skipped: leaving/s);
 });
+
+it.each([
+  [[], 'wait', 'Offline: away'],
+  [['--offline', 'skip'], 'skip', 'Not armed: away'],
+])('with %j, a fork has the offline policy %s, and warns of the node', async (more, policy, warning) => {
+  const away = { name: `away-${policy}`, last_heartbeat_at: new Date(0) };
+  const chain = await announced({ nodes: [{}, away] });
+  const { out } = await rig.hoodctl(upgrade(chain, 'v2.0.0', ...FORK, '--yes', ...more));
+  expect(await rig.rollouts(chain)).toMatchObject([{ offline_policy: policy }]);
+  expect(out).toContain(warning);
+});

@@ -191,7 +191,11 @@ async function planAndStart(
   const strategy = flags.strategy ?? (manifest.upgrade?.fork ? undefined : isCareful ? 'canary' : 'rolling');
   const names = { chain: manifest.chain_profile_id, type: typeOf(upgrade, manifest), upgrade: manifest.upgrade_id };
   const { file: _build, ...options } = flags;
-  const request = await rolloutRequest(api, { ...options, ...names, ...(strategy && { strategy }) });
+  const request = {
+    // A node that is skipped halts at the height.
+    ...(manifest.upgrade?.fork && { offline_policy: 'wait' }),
+    ...(await rolloutRequest(api, { ...options, ...names, ...(strategy && { strategy }) })),
+  };
   const reason = flags.reason === undefined ? {} : { reason: flags.reason };
   // A saved plan starts exactly what was shown, however long the operator takes to answer.
   const saved = await api.post<SavedPlanDetail>(PATHS.savedPlans, { request, ...reason }).catch((error: unknown) => {

@@ -57,7 +57,7 @@ export const ROLLOUT_OPTIONS = {
     flag: '--offline <policy>',
     type: z.enum(['skip', 'wait']),
     default: 'skip',
-    description: 'Whether to skip a node that is offline at its turn, or wait for it. A fork always waits.',
+    description: 'Whether to skip a node that is offline at its turn, or wait for it.',
   },
   late_nodes: {
     flag: '--late <policy>',

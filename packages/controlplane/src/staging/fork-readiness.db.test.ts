@@ -61,7 +61,7 @@ describe('a node that is offline', () => {
   it('is warned of, and armed when it returns', async () => {
     const chain = await ArmedChain.create(api, { a: {}, b: OFFLINE });
     await chain.write('v2.0.0', 'b', FORK);
-    const request = { chain_profile_id: chain.id, upgrade_id: 'v2.0.0' };
+    const request = { chain_profile_id: chain.id, upgrade_id: 'v2.0.0', offline_policy: 'wait' };
     const { body: plan } = await api.call<RolloutPlanView>('POST', '/rollouts/plan', request);
     expect(plan.warnings).toContainEqual(expect.stringMatching(/^Offline: b.*halts at the height/));
 
@@ -76,7 +76,7 @@ describe('a node that is offline', () => {
   it('since the plan was saved does not keep the others from being armed', async () => {
     const chain = await ArmedChain.create(api, { a: {}, b: {} });
     await chain.write('v2.0.0', 'b', FORK);
-    const request = { chain_profile_id: chain.id, upgrade_id: 'v2.0.0' };
+    const request = { chain_profile_id: chain.id, upgrade_id: 'v2.0.0', offline_policy: 'wait' };
     const { body: saved } = await api.call<{ id: string }>('POST', '/rollout-plans', { request });
     await setHeartbeat(chain, 'b', '-10 minutes');
     expect((await api.call('POST', `/rollout-plans/${saved.id}/start`, {})).status).toBeLessThan(300);

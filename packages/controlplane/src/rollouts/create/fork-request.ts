@@ -31,8 +31,6 @@ export function withFork(
       stage: true,
       activation: activationOf(fork),
       start_at_height: fork.height,
-      // A node that is skipped halts at the height.
-      offline_policy: 'wait',
     };
   }
   if (body.strategy === undefined) {

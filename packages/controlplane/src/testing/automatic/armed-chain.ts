@@ -112,8 +112,8 @@ export class ArmedChain {
   ): Promise<{ status: number; body: Pick<RolloutDetail, 'id'> & Problem }> {
     await this.write(version, digit, lines);
     const request = { chain_profile_id: this.id, node_type: 'validator', upgrade_id: version };
-    const strategy = lines.includes('fork') ? {} : { strategy: 'rolling' };
-    return this.#api.call('POST', '/rollouts', { ...request, ...strategy });
+    const options = lines.includes('fork') ? { offline_policy: 'wait' } : { strategy: 'rolling' };
+    return this.#api.call('POST', '/rollouts', { ...request, ...options });
   }
 
   /** Like `request`, and starts the rollout. @returns its id */
