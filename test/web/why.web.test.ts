@@ -38,7 +38,8 @@ it.each(CODES)('the page of a rollout, node or group shows the reason %s', async
   await goTo(pathOf(ask.kind, ask.id));
   const why = tab.page.locator('.content .why').first();
   for (const sentence of sentences) await why.getByText(localTimes(sentence, 'UTC'), { exact: true }).first().waitFor();
-  const steps = sentences.length === 1 ? [nextStepOf(code)] : [];
+  const rollout = ask.kind === 'rollout' ? (await api.call('GET', `/rollouts/${ask.id}`)).body : null;
+  const steps = sentences.length === 1 ? [nextStepOf(code, rollout?.legal_controls.includes('rollback'))] : [];
   for (const step of steps) {
     if (step !== null && !step.startsWith('Nothing')) await why.getByText(`What to do: ${step}`).waitFor();
   }
