@@ -64,6 +64,8 @@ function comparable(answer: unknown): unknown {
     // 0.2.0 judged a fork by the nodes of its rollout alone. Nothing of that judgement is stored.
     if (key === 'fork' && value?.verdict)
       return { ...value, verdict: 'any value', stages: 'any value', nodes: 'any value' };
+    // For the same reason, its calendar did not report a node that the rollout leaves out, and that will halt.
+    if (key === 'problems' && Array.isArray(value)) return value.filter((one) => one?.code !== 'nodes_not_ready');
     // The restart itself is an outage, which a waiting rollout lists among its reasons for a while.
     if (Array.isArray(value) && key !== 'items') return value.filter((one) => one?.code !== 'agent_reconnecting');
     // Lists grow, at either end.
