@@ -4,7 +4,7 @@ import type { Service } from '../discovery/facts/host-facts.ts';
 import type { Answers } from '../discovery/rules/findings.ts';
 import { type HostChanges, isListed, REFRESH, serviceNames } from './host-change.ts';
 
-const JOINED = `the node has already joined. To join it anew, first run: ${REFRESH} --remove`;
+const JOINED = `the node has already joined. To join it again, first run: ${REFRESH} --remove`;
 
 /**
  * A warning for each answer that has no effect on a host that has joined. It is no error, because the line that a host
