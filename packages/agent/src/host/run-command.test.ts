@@ -22,7 +22,8 @@ it('kills the command and its children at the timeout', async () => {
   const { output, timedOut } = await runCommand(shell('sleep 1000 & echo $!; wait', 500), never);
   expect(timedOut).toBe(true);
   const child = await readProcess(Number(output.trim()));
-  expect(child === null || !(await isAlive(child))).toBe(true);
+  // The kernel closes a killed process's pipes, which ends the command, a moment before it marks the process as dead.
+  await expect.poll(async () => child !== null && (await isAlive(child))).toBe(false);
 });
 
 it('returns an error value for a missing binary, and keeps the end of a long output', async () => {
