@@ -2,7 +2,6 @@ import type { ReleaseSource } from '@hoodcloud/contracts/files/release-source';
 import { GITHUB_API_URL, GithubReleases } from '@hoodcloud/contracts/releases/github-releases';
 import { ReleaseError, type ReleaseErrorCode } from '@hoodcloud/contracts/releases/release-error';
 import type { ReleaseAccess } from '@hoodcloud/contracts/releases/release-question';
-import { NO_TLS } from '@hoodcloud/domain/network/network-error';
 import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';
@@ -121,6 +120,7 @@ function guardedFetch(send: typeof fetch, allowHttp: boolean): typeof fetch {
 
 const NEXT: Readonly<Record<ReleaseErrorCode, string>> = {
   unreachable: 'try again, or name another place with --url or --mirror',
+  no_tls: 'for a registry without TLS, add --allow-http',
   rate_limited: 'for GitHub, set GITHUB_TOKEN, or try again later',
   unauthorized: 'check GITHUB_TOKEN; for an image, pass its digest with --image',
   not_found: 'check the version, or name the release with --url or --image',
@@ -134,6 +134,5 @@ const NEXT: Readonly<Record<ReleaseErrorCode, string>> = {
 /** A failure to find a release as the CLI reports it. Other errors are returned as they are. */
 export function asCliError(error: unknown): unknown {
   if (!(error instanceof ReleaseError)) return error;
-  const next = error.message.includes(NO_TLS) ? 'for a registry without TLS, add --allow-http' : NEXT[error.code];
-  return new CliError(error.message, { next, cause: error });
+  return new CliError(error.message, { next: NEXT[error.code], cause: error });
 }

@@ -80,3 +80,8 @@ it.each(['/v2', '/token'])('does not take an outage of %s for a private image', 
   failing = { path, status: 503 };
   await expect(pin('org/node')).rejects.toMatchObject({ code: 'unreachable' });
 });
+
+it('has a code for a registry without TLS', async () => {
+  const pinned = pinImage(newNetwork(), `${registry}/org/node`, { defaultTag: 'v2', plainHttp: false });
+  await expect(pinned).rejects.toMatchObject({ code: 'no_tls' });
+});

@@ -2,6 +2,7 @@ import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 
 export type ReleaseErrorCode =
   | 'unreachable'
+  | 'no_tls'
   | 'rate_limited'
   | 'unauthorized'
   | 'not_found'

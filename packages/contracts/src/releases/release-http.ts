@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
-import { networkErrorText } from '@hoodcloud/domain/network/network-error';
+import { NO_TLS, networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { ReleaseError } from './release-error.ts';
 
@@ -46,7 +46,8 @@ export async function fetchSmall(
     return { status: response.status, headers: response.headers, body: Buffer.concat(chunks) };
   } catch (cause) {
     if (cause instanceof ReleaseError || network.signal.aborted) throw cause;
-    throw new ReleaseError('unreachable', `Cannot read ${url}: ${networkErrorText(cause)}.`, { cause });
+    const why = networkErrorText(cause);
+    throw new ReleaseError(why === NO_TLS ? 'no_tls' : 'unreachable', `Cannot read ${url}: ${why}.`, { cause });
   }
 }
 
