@@ -76,12 +76,11 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
   if (longest === 0 || stopped.some((node) => node.status === 'failed' && node.upgrade_phase !== 'ROLLED_BACK'))
     return '';
   const counted = stopped.flatMap(({ missed }) => missed ?? []);
-  const total = missedText(
-    counted[0] && {
-      unit: counted[0].unit,
-      count: counted.reduce((sum, { count }) => sum + count, 0),
-      at_least: counted.length < stopped.length || counted.some(({ at_least }) => at_least),
-    },
-  );
-  return `Longest time from stop to process start: ${downtimeText(longest)}.${total ? ` Missed in total: ${total}.` : ''}`;
+  const time = `Longest time from stop to process start: ${downtimeText(longest)}.`;
+  if (counted[0] === undefined) return time;
+  const { unit } = counted[0];
+  const count = counted.reduce((sum, one) => sum + one.count, 0);
+  const isPartial = counted.length < stopped.length || counted.some(({ at_least }) => at_least);
+  if (isPartial && count === 0) return `${time} Missed ${unit}s could not be counted; see hoodctl signing.`;
+  return `${time} Missed in total: ${missedText({ unit, count, at_least: isPartial })}.`;
 }
