@@ -25,8 +25,7 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
     node.chain_profile_id,
     node.node_type,
     stateText(node),
-    (node.quarantined_at ? 'quarantined' : node.online ? 'online' : 'offline') +
-      (node.agent_outdated ? ' (outdated)' : ''),
+    (node.quarantined_at ? 'quarantined' : connectionText(node, now)) + (node.agent_outdated ? ' (outdated)' : ''),
     node.height,
     node.lag_blocks,
     node.signing && signingLabel(node.signing),
@@ -69,10 +68,20 @@ export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why' | 're
   return node.components.length === 0 ? head + why : `${head}${why}\n${renderComponents(node)}`;
 }
 
+/** The join returns before the agent's first heartbeat. */
+export function connectionText(
+  { online, joined_at, last_heartbeat_at }: Pick<NodeView, 'online' | 'joined_at' | 'last_heartbeat_at'>,
+  now: Date,
+): string {
+  if (online) return 'online';
+  const hasJustJoined = joined_at !== null && now.getTime() - Date.parse(joined_at) < 60_000;
+  return hasJustJoined && last_heartbeat_at === null ? 'connecting' : 'offline';
+}
+
 function agentOf(node: NodeView, now: Date): string {
   if (node.quarantined_at) return `quarantined ${renderAge(node.quarantined_at, now)}: two hosts claim to be this node`;
   if (!node.joined_at) return `has never joined. Next: hoodctl node join-token ${node.name}`;
-  return `${node.online ? 'online' : 'offline'}, last heartbeat ${renderAge(node.last_heartbeat_at, now)}`;
+  return `${connectionText(node, now)}, last heartbeat ${renderAge(node.last_heartbeat_at, now)}`;
 }
 
 function renderComponents({ components, online }: NodeView): string {
