@@ -26,9 +26,9 @@ const edit = (keys = KEYS, lastWrittenChecksum = ''): Fields => ({
 });
 const template: Fields = { configFiles: [{ path: PATH, content: Buffer.from('moniker = "node"\n') }] };
 
-function rollBack(lastWrittenChecksum = '') {
+function rollBack(lastWrittenChecksum = '', path = PATH) {
   const artifact = { kind: ArtifactKind.FILE, url: 'old', checksum: agent.host.publish('old', 'old binary') };
-  const configFiles = [{ path: PATH, restoreAttemptId: 'first', lastWrittenChecksum }];
+  const configFiles = [{ path, restoreAttemptId: 'first', lastWrittenChecksum }];
   return agent.send(Operation.UPGRADE, { attemptId: 'rollback', artifact, configFiles });
 }
 
@@ -38,6 +38,17 @@ describe('an edit by key', () => {
     expect(agent.host.process?.configs).toBe(`${PATH}=${EDITED}`);
     expect(await rollBack()).toMatchObject(COMPLETED);
     expect(agent.host.process?.configs).toBe(`${PATH}=${MINE}`);
+  });
+
+  it('finds a relative path in the data directory, in the upgrade and in its rollback', async () => {
+    const path = 'config/config.toml';
+    const onHost = `${agent.dataDir}/${path}`;
+    agent.host.configs.set(onHost, MINE);
+    const configEdits = [{ path, format: 'toml', keys: KEYS }];
+    expect(await agent.send(Operation.UPGRADE, { configEdits })).toMatchObject(COMPLETED);
+    expect(agent.host.configs.get(onHost)).toBe(EDITED);
+    expect(await rollBack('', path)).toMatchObject(COMPLETED);
+    expect(agent.host.configs.get(onHost)).toBe(MINE);
   });
 
   it('keeps what the operator changes during the download, also when the release fails', async () => {

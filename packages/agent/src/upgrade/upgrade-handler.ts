@@ -6,6 +6,7 @@ import {
   Operation,
   type Preflight,
   type PreflightResult,
+  type UpgradePayload,
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { AgentError, describeError } from '../errors/agent-error.ts';
@@ -16,6 +17,7 @@ import type { ExecutionProgress } from './executor/executor.ts';
 import { Preflights } from './preflight/preflights.ts';
 import { type AttemptRecord, openOperations } from './record/attempt-record.ts';
 import { addressOf, refusal } from './record/attempt-result.ts';
+import { withHostPaths } from './record/host-paths.ts';
 import {
   type ArmedBeside,
   type AttemptCommand,
@@ -78,12 +80,18 @@ export class UpgradeHandler {
   /** Performs or refuses a command, and reports its result. It rejects only on a bug. */
   async handle(command: Command): Promise<void> {
     const deadlineAtMs = this.#environment.now() + command.expiresInMs;
-    this.#reports.onResult(await this.#answer(command, deadlineAtMs));
+    this.#reports.onResult(await this.#answer(this.#withHostPaths(command), deadlineAtMs));
   }
 
   /** Says whether this host would accept an upgrade, without changing anything. Null if the question has expired. */
   preflight(question: Preflight): Promise<PreflightResult | null> {
-    return this.#preflights.answer(question);
+    return this.#preflights.answer(this.#withHostPaths(question));
+  }
+
+  #withHostPaths<Message extends { upgrade?: UpgradePayload | undefined }>(message: Message): Message {
+    const { upgrade } = message;
+    const component = upgrade && this.#components.get(upgrade.binaryName);
+    return upgrade && component ? { ...message, upgrade: withHostPaths(upgrade, component.dataDir) } : message;
   }
 
   /**

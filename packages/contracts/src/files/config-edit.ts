@@ -25,7 +25,13 @@ const formatSchema = z
 type Refuse = (path: PropertyKey[], message: string) => void;
 
 const editFields = z.strictObject({
-  path: pathSchema.describe('Absolute path of an existing config file on the host.'),
+  path: z
+    .string()
+    .refine(
+      (path) => path.startsWith('/') || !/^[~$]|(^|\/)\.{0,2}(\/|$)/.test(path),
+      'must be an absolute path, or one below the data directory such as config/config.toml',
+    )
+    .describe("An existing config file on the host. A relative path starts at the component's `data_dir`."),
   format: formatSchema,
   set: z
     .record(z.string(), keepingSpelling(z.unknown()))

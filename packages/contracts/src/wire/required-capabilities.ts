@@ -26,6 +26,7 @@ const NEEDED_IF: Readonly<
     (artifact.files.length > 0 || [ReleaseLayout.DIRECTORY, ReleaseLayout.PACKAGE].includes(artifact.layout)),
   config_edits: ({ configEdits, haltConfig }) => configEdits.length > 0 || haltConfig !== undefined,
   typed_values: ({ configEdits }) => configEdits.some(dependsOnSpelling),
+  relative_configs: ({ configEdits }) => configEdits.some(({ path }) => !path.startsWith('/')),
   container_args: ({ containerArgs }) => containerArgs !== undefined,
   free_space: ({ freeBytes }) => freeBytes > 0n,
   openpgp: usesOpenPgp,

@@ -8,6 +8,7 @@ const CAPABILITIES = {
   release_layouts: 'releases of several files, directories and packages',
   config_edits: 'config edits by key',
   typed_values: 'config values and keys as they are typed, such as 1.10, 0x1f or true in a .conf file',
+  relative_configs: 'config paths that start at the data directory',
   container_args: "changes to a container's arguments",
   free_space: 'checks of the free space for a migration',
   openpgp: 'OpenPGP signatures and signed checksum lists',

@@ -248,7 +248,7 @@ export class FakeRuntime implements RuntimeAdapter {
 }
 
 function confine(path: string): void {
-  if (!path.startsWith('/etc/')) throw new RuntimeError('path_refused', `${path} is outside /etc`);
+  if (!/^\/etc\/|\/data\/config\//.test(path)) throw new RuntimeError('path_refused', `${path} is outside /etc`);
 }
 
 function handleOf(artifact: WantedArtifact): ArtifactHandle {

@@ -89,3 +89,13 @@ it.each([
 ])('an edit of %s with %s needs a current agent: %s', (file, set, isNeeded) => {
   expect(requiredCapabilities(payloadOf(file, set)).includes('typed_values')).toBe(isNeeded);
 });
+
+it('takes a path below the data directory, for agents that resolve it', () => {
+  const parse = (path: string) => parseYamlFile('m.yaml', `- { path: "${path}", set: { a: 1 } }`, configEditsSchema);
+  const configEdits = parse('config/config.toml').map(wireConfigEdit);
+  const payload = create(UpgradePayloadSchema, { operation: Operation.UPGRADE, configEdits });
+  expect(requiredCapabilities(payload)).toContain('relative_configs');
+  expect(requiredCapabilities(payloadOf('a.toml', 'a: 1'))).not.toContain('relative_configs');
+  for (const path of ['../a.toml', 'a/../../b.toml', './a.toml', 'a//b.toml', '~/a.toml', '$HOME/a.toml'])
+    expect(() => parse(path), path).toThrow('below the data directory');
+});

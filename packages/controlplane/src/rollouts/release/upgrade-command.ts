@@ -239,7 +239,7 @@ export function upgradePayload(input: CommandInput): Buffer {
     ...(dryStart && { dryStart: { args: [...dryStart.args], timeoutMs: dryStart.timeoutMs } }),
     configFiles: input.configs.map((config) => ({
       ...config,
-      lastWrittenChecksum: input.lastWritten[config.path] ?? '',
+      lastWrittenChecksum: lastWrittenTo(config.path, input.lastWritten),
     })),
     linkPolicy: rollout.link_policy === 'replace' ? LinkPolicy.REPLACE : unlessReplaced,
     // A rollback links to the directory that holds the previous version, whatever its name.
@@ -300,7 +300,7 @@ function forNewVersion(
   const bytes = (gigabytes = 0): bigint => BigInt(Math.round(gigabytes * 1e9));
   const wireEdit = (edit: (typeof config_edits)[number]) => ({
     ...edit,
-    lastWrittenChecksum: lastWritten[edit.path] ?? '',
+    lastWrittenChecksum: lastWrittenTo(edit.path, lastWritten),
   });
   return {
     hooks: wireHooks(storedHooks(rollout)),
@@ -365,4 +365,11 @@ function wireBudgets(runtime: UpgradeSteps | null, stableMs: number | null) {
     stableMs: stableMs === null ? 0 : Math.max(1, stableMs),
     toleratedRestarts: runtime?.budgets.tolerated_restarts ?? 0,
   });
+}
+
+/** Hosts report absolute paths, so a relative one is recognized by its end. Empty if that names no single file. */
+function lastWrittenTo(path: string, lastWritten: CommandInput['lastWritten']): string {
+  if (path.startsWith('/')) return lastWritten[path] ?? '';
+  const [match, another] = Object.entries(lastWritten).filter(([onHost]) => onHost.endsWith(`/${path}`));
+  return match && !another ? match[1] : '';
 }
