@@ -47,3 +47,11 @@ it('does not call a node that answers nothing "syncing"', () => {
   const line = renderEvent({ ...event, kind: 'node_state_changed', reason, data: { to: 'syncing' } }, 'UTC');
   expect(line).toContain('health not confirmed · The node does not report its health');
 });
+
+it.each(['health_passed', 'passed_no_worse', 'passed_syncing'] as const)(
+  'does not contradict a passed check: %s',
+  (code) => {
+    const left = { ...event, kind: 'node_state_changed', reason: reasonView(code), data: { to: 'syncing' } } as const;
+    expect(renderEvent(left, 'UTC')).toContain('maintenance ended · ');
+  },
+);
