@@ -46,6 +46,27 @@ describe('before its time', () => {
     expect(gaps(mixed)).toEqual(['b unaware: teku does not know it']);
   });
 
+  it('a fork is not ready on a chain that has no node left', () => {
+    const [left] = forksAt(BEFORE, [], forksAt(BEFORE, fleet(KNOWS, KNOWS)));
+    expect(left).toMatchObject({
+      state: 'scheduled',
+      readiness: 'no node to ask',
+      problems: [{ code: 'fork_forgotten' }],
+    });
+  });
+
+  it('an execution client must know every fork but those of the beacon chain alone', () => {
+    const pair = (name: string) => [
+      client('a', UNAWARE),
+      client('a', { current: OLD, next: { ...fork(AT), name } }, 'consensus'),
+    ];
+    expect(forksAt(BEFORE, pair('Altair'))).toMatchObject([{ state: 'ready', unready: [] }]);
+    expect(gaps(forksAt(BEFORE, pair('Fulu'))[0])).toEqual(['a unaware: geth does not know it']);
+    // A test network may schedule a fork of the execution layer for the same moment.
+    const [both] = forksAt(BEFORE, [...pair('Altair'), client('b', KNOWS)]);
+    expect(gaps(both)).toEqual(['a unaware: geth does not know it']);
+  });
+
   it('the majority decides on parameters, and a tie leaves nobody ready', () => {
     const differs = 'differs: geth differs from other nodes in blobSchedule';
     expect(gaps(forksAt(BEFORE, fleet(OTHER_BLOBS, KNOWS, KNOWS))[0])).toEqual([`n0 ${differs}`]);

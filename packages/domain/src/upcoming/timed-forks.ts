@@ -48,8 +48,24 @@ export function timedForks(facts: TimedForkFacts): TimedFork[] {
   return [...times].sort((a, b) => a - b).flatMap((at) => evaluateFork(at, facts) ?? []);
 }
 
-function evaluateFork(at: number, { now, clients, stored }: TimedForkFacts): TimedFork | null {
+/** Only the name can tell: an execution client that names no fork may just as well be too old for it. */
+const CONSENSUS_ONLY_FORKS = ['Altair', 'Bellatrix'];
+
+function affectedClients(
+  at: number,
+  clients: readonly ForkClient[],
+  previous: StoredFork | undefined,
+): readonly ForkClient[] {
+  const witnesses = clients.filter((client) => forkAt(client, at) !== null);
+  const isConsensusOnly =
+    CONSENSUS_ONLY_FORKS.includes(nameOf(at, witnesses, previous)) &&
+    witnesses.every(({ layer }) => layer === 'consensus');
+  return isConsensusOnly ? clients.filter(({ layer }) => layer === 'consensus') : clients;
+}
+
+function evaluateFork(at: number, { now, clients: all, stored }: TimedForkFacts): TimedFork | null {
   const previous = stored.find((one) => one.at === at);
+  const clients = affectedClients(at, all, previous);
   const isPast = now >= at;
   const wasOpen = previous !== undefined && previous.state !== 'done';
   const missed = new Set(previous?.unready.filter(({ status }) => status === 'missed').map(({ nodeId }) => nodeId));
@@ -66,8 +82,9 @@ function evaluateFork(at: number, { now, clients, stored }: TimedForkFacts): Tim
   const isMoved = witnesses.length === 0 && (previous?.cancelCause === 'replaced' || hasMoved(at, clients, onlyNode));
   const cancelCause = dismissedBy !== null ? 'dismissed' : isMoved ? 'replaced' : null;
   const total = new Set(clients.map(({ nodeId }) => nodeId)).size;
-  const state = cancelCause === null ? stateOf(isPast, isMissed, unready.length === 0) : 'cancelled';
-  const isForgotten = witnesses.length === 0 && unready.some(({ status }) => status !== 'unknown');
+  const isDeserted = total === 0 && !isPast;
+  const state = cancelCause === null ? stateOf(isPast, isMissed, unready.length === 0 && !isDeserted) : 'cancelled';
+  const isForgotten = isDeserted || (witnesses.length === 0 && unready.some(({ status }) => status !== 'unknown'));
   return {
     at,
     name: nameOf(at, witnesses, previous),
@@ -122,6 +139,7 @@ function readinessOf(
   unready: readonly UnreadyNode[],
   onlyNode: NamedNode | null,
 ): string {
+  if (total === 0) return 'no node to ask';
   const count = (status: UnreadyNode['status']): number => unready.filter((node) => node.status === status).length;
   return [
     `${total - unready.length} of ${total} nodes ${isPast ? 'follow' : 'know'} it`,
