@@ -17,6 +17,8 @@ const NOT_SIGNING_MS = 15_000;
 const UNKNOWN_MS = 120_000;
 /** After a restart, a beacon node knows nothing about liveness for up to two epochs. */
 const UNKNOWN_EPOCHS_MS = 1_200_000;
+/** Some clients answer while they are still decrypting keystores. */
+const KEYS_LOADING_MS = 120_000;
 
 interface Suspect {
   readonly nodeId: string;
@@ -25,9 +27,11 @@ interface Suspect {
   readonly signedAt: Date | null;
   readonly online: boolean;
   readonly inMaintenance: boolean;
+  /** False if all that is wrong is that some keys are gone. */
+  readonly isInDoubt: boolean;
 }
 
-/** Opens an incident for a validator that is jailed, has stopped signing, or can no longer be seen to sign. */
+/** Opens an incident for a validator that is jailed, has lost keys, has stopped signing, or can no longer be seen to sign. */
 export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
   const incidents = new LastingIncidents(db, ACTOR, ['validator_not_signing', 'validator_jailed']);
   return {
@@ -37,6 +41,8 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
       const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
       const findings: Finding[] = [];
       for (const suspect of await loadSuspects(db, now)) {
+        findings.push(...keyLossOf(suspect));
+        if (!suspect.isInDoubt) continue;
         const acceptedAfter = suspect.signedAt ?? new Date(0);
         const finding = { ...findingOf(suspect, recovering), acceptedAfter };
         // Whoever resolves the incident of a changed key says that the validator has moved away on purpose.
@@ -51,14 +57,33 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
 
 async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
   const online = sql`last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}`;
+  const inDoubt = sql`(signing ->> 'status' in ('not_signing', 'jailed', 'slashed')
+    or signing ->> 'standing' = 'active' and (signing ->> 'status' = 'unknown' or not ${online}))`;
   const { rows } = await sql<Suspect>`
     select id as "nodeId", name as node, signing, signed_at as "signedAt", ${online} as online,
-           state = 'maintenance' as "inMaintenance"
+           state = 'maintenance' as "inMaintenance", ${inDoubt} is true as "isInDoubt"
       from nodes
      where signing is not null and state not in ('terminating', 'terminated', 'failed')
-       and (signing ->> 'status' in ('not_signing', 'jailed', 'slashed')
-            or signing ->> 'standing' = 'active' and (signing ->> 'status' = 'unknown' or not ${online}))`.execute(db);
+       and (${inDoubt} or signing -> 'keyLoss' is not null)`.execute(db);
   return rows;
+}
+
+/** Resolving the incident accepts this loss only, so a further one opens another. */
+function keyLossOf({ nodeId, node, signing: { keyLoss, signedAs }, inMaintenance, isInDoubt }: Suspect): Finding[] {
+  if (!keyLoss || !signedAs || signedAs.count >= keyLoss.before) return [];
+  const lost = keyLoss.before - signedAs.count;
+  const cause = `${lost} of its ${keyLoss.before} keys ${lost === 1 ? 'is' : 'are'} no longer loaded`;
+  const why = reason('validator_not_signing', { node, cause });
+  const advice =
+    "Its other keys still sign. Read the validator client's log. If you removed keys on purpose, resolve this incident.";
+  return [
+    {
+      incident: incidentOf('validator_not_signing', nodeId, why, advice, `${nodeId}:${keyLoss.turn}:${lost}`),
+      lastsMs: KEYS_LOADING_MS,
+      isExcused: inMaintenance || isInDoubt,
+      acceptedAfter: new Date(0),
+    },
+  ];
 }
 
 function findingOf({ nodeId, node, signing, signedAt, online, inMaintenance }: Suspect, recovering: boolean): Finding {

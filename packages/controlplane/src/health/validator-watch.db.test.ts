@@ -119,6 +119,26 @@ it.each([
   expect((await node.incidents(130)).map(({ category }) => category)).toEqual(categories);
 });
 
+it('a validator that loses some keys has an incident until they return or the loss is accepted', async () => {
+  const node = await aNode();
+  const withKeys = (count) => signs('SS', { unit: 'epoch', keys: { identity: `K${count}`, count } });
+  await node.report(withKeys(4));
+  await node.report(withKeys(2));
+  expect(await node.incidents(20)).toEqual([]);
+  expect(await node.incidents(130)).toMatchObject([
+    { category: 'validator_not_signing', summary: expect.stringContaining('2 of its 4 keys are no longer loaded') },
+  ]);
+  await node.report(withKeys(4));
+  expect(await node.incidents(130)).toEqual([]);
+
+  await node.report(withKeys(3));
+  const [{ id }] = await node.incidents(130);
+  await resolveIncident(fixture.db, { id, actor: 'key:ann' });
+  expect(await node.incidents(130)).toEqual([]);
+  await node.report(withKeys(1));
+  expect(await node.incidents(130)).toMatchObject([{ summary: expect.stringContaining('3 of its 4 keys') }]);
+});
+
 it('a validator whose host is gone is not shown as signing', async () => {
   const node = await aNode();
   await node.report(signs('SS'));
