@@ -21,6 +21,8 @@ interface Row {
   readonly startedEarly: string | null;
   /** The last height that the node has ever reported. */
   readonly lastHeight: number | null;
+  /** The last turn that it had reported when this attempt started. */
+  readonly lastTurn: number | null;
   readonly readings: StoredReading[] | null;
 }
 
@@ -33,11 +35,14 @@ const PAGE = 200;
 export async function recordBaselines(db: Db, evaluators: ChainEvaluators): Promise<void> {
   for (let rows = await withoutBaseline(db); rows.length > 0; rows = await withoutBaseline(db)) {
     const baselines: { id: string; baseline: StoredBaseline }[] = [];
-    for (const { id, chainProfileId, startedEarly, lastHeight, readings } of rows) {
+    for (const { id, chainProfileId, startedEarly, lastHeight, lastTurn, readings } of rows) {
       const before = (readings ?? []).filter(({ report }) => report.running_checksum !== startedEarly);
       const baseline = baselineOf(before.map(toReading), maxBlockIntervalMs(await evaluators.of(chainProfileId)));
       const haltHeight = haltedAt(before, lastHeight);
-      baselines.push({ id, baseline: { ...baseline, ...(haltHeight !== null && { haltHeight }) } });
+      // Missed turns are counted from here, and those of an earlier attempt are not this one's.
+      const isLater = baseline.signing && lastTurn !== null && startedEarly === null;
+      const signing = isLater ? { ...baseline.signing, lastTurn } : (baseline.signing ?? null);
+      baselines.push({ id, baseline: { ...baseline, signing, ...(haltHeight !== null && { haltHeight }) } });
     }
     await writeBaselines(db, baselines);
   }
@@ -59,7 +64,11 @@ async function withoutBaseline(db: Db): Promise<Row[]> {
   const { rows } = await sql<Row>`
     select v.id, o.chain_profile_id as "chainProfileId", n.height as "lastHeight", r.readings,
            case when o.activation <> 'rollout' and rn.attempt_direction = 'upgrade'
-                then v.expected_checksum end as "startedEarly"
+                then v.expected_checksum end as "startedEarly",
+           (select h.judged -> 'signing' -> 'lastTurn' from node_heartbeats h
+             where h.node_id = v.node_id and h.received_at > commanded.at and h.received_at <= rn.started_at
+               and h.judged -> 'signing' -> 'currentTurn' <> 'null'
+             order by h.received_at desc limit 1) as "lastTurn"
       from (select * from health_validations where status = 'open' and baseline is null limit ${PAGE}) v
       join nodes n on n.id = v.node_id
       join rollouts o on o.id = v.rollout_id

@@ -16,6 +16,7 @@ import { componentIncidents } from './component-incidents.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 import { storeHeartbeats } from './heartbeat-ingest.ts';
 import { missedTurns } from './missed-turns.ts';
+import { recordBaselines } from './record-baselines.ts';
 import { upgradeWatch } from './upgrade-watch.ts';
 import { duplicateKeys, validatorIncidents } from './validator-incidents.ts';
 
@@ -286,4 +287,32 @@ it('a failed attempt counts the blocks that were missed until the old version si
   await setRow({ status: 'failed', ended_at: NOW });
   expect(await missedAfter('MSSSMMM')).toEqual({ count: 3, unit: 'block', at_least: true });
   expect(await missedAfter('MSSSMMMMSSM')).toEqual({ count: 4, unit: 'block', at_least: false });
+});
+
+it('an attempt soon after another is held to the older baseline, but counts only its own missed blocks', async () => {
+  const node = await aNode();
+  await node.report(signs('SSS'));
+  const upgrade = await fixture.validation(node.nodeId);
+  await fixture.resultOf(upgrade, {});
+  await fixture.db
+    .updateTable('health_validations')
+    .set({ status: 'passed', ended_at: NOW })
+    .where('id', '=', upgrade)
+    .execute();
+  const first = await fixture.validationRow(upgrade);
+  const rows = fixture.db.updateTable('rollout_nodes');
+  await rows.set({ status: 'succeeded' }).where('id', '=', first.rollout_node_id).execute();
+  await node.report(signs('SSSMMSS', { keys: { identity: 'BB', count: 1 } }));
+
+  const id = await fixture.validation(node.nodeId);
+  const { rollout_id, rollout_node_id } = await fixture.validationRow(id);
+  await fixture.db
+    .updateTable('agent_commands')
+    .set({ rollout_id, rollout_node_id })
+    .where('node_id', '=', node.nodeId)
+    .execute();
+  await rows.set({ started_at: NOW }).where('id', '=', rollout_node_id).execute();
+  await fixture.db.updateTable('health_validations').set({ since: NOW }).where('id', '=', id).execute();
+  await recordBaselines(fixture.db, new ChainEvaluators(async () => chainHealth({}), fixture.services.log));
+  expect((await fixture.validationRow(id)).baseline.signing).toMatchObject({ keys: { identity: 'AA' }, lastTurn: 7 });
 });
