@@ -97,8 +97,10 @@ export class UnitUnderTest {
 
   async remove(): Promise<void> {
     await this.adapter().leave();
+    // Without the stop, systemd would restart the killed unit for as long as the host runs, and it may write to its folder.
+    await systemctl('stop', '--no-block', this.name).catch(() => undefined); // a user's unit is unknown here
     await systemctl('kill', '--signal=SIGKILL', this.name).catch(() => undefined); // most have already exited
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.folder, { recursive: true, force: true, maxRetries: 10 });
   }
 
   #templateOrName(): string {
