@@ -64,7 +64,7 @@ async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
            state = 'maintenance' as "inMaintenance", ${inDoubt} is true as "isInDoubt"
       from nodes
      where signing is not null and state not in ('terminating', 'terminated', 'failed')
-       and (${inDoubt} or signing -> 'keyLoss' is not null)`.execute(db);
+       and (${inDoubt} or signing ->> 'keyLoss' is not null)`.execute(db);
   return rows;
 }
 
