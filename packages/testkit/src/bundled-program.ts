@@ -1,5 +1,7 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +13,7 @@ const bundles = new Map<string, Promise<Buffer>>();
 
 /**
  * One program in one file, bundled as it is shipped: it starts in a tenth of the time and needs nothing beside it.
- * A process builds each program once.
+ * A process builds each program once, and the test files of one run share it through `TEST_BUNDLES_DIR`.
  * @param entry `agent`, `cli`, or where any TypeScript program lies
  */
 export function bundledProgram(entry: string | URL): Promise<Buffer> {
@@ -22,10 +24,20 @@ export function bundledProgram(entry: string | URL): Promise<Buffer> {
 }
 
 async function build(named: string): Promise<Buffer> {
-  const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-bundle-'));
+  const shared = process.env.TEST_BUNDLES_DIR;
+  const folder = await mkdtemp(join(shared ?? tmpdir(), 'hoodcloud-bundle-'));
   try {
-    const file = join(folder, 'program.mjs');
-    await promisify(execFile)(process.execPath, [BUILD, named, file]);
+    const file = join(
+      shared ?? folder,
+      `${createHash('sha256')
+        .update(BUILD + named)
+        .digest('hex')}.mjs`,
+    );
+    if (!existsSync(file)) {
+      const unfinished = join(folder, 'program.mjs');
+      await promisify(execFile)(process.execPath, [BUILD, named, unfinished]);
+      await rename(unfinished, file);
+    }
     return await readFile(file);
   } finally {
     await rm(folder, { recursive: true, force: true });

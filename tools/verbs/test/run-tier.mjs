@@ -13,12 +13,14 @@ export async function runTier(tier, vitestArgs) {
   const report = join(folder, 'report.json');
   const started = Date.now();
   try {
-    const { code, interrupted } = await runVisible(process.execPath, [
+    const args = [
       join(ROOT, 'node_modules/vitest/vitest.mjs'),
       ...['run', '--project', tier, '--passWithNoTests'],
       ...['--reporter=default', '--reporter=json', `--outputFile.json=${report}`],
       ...vitestArgs,
-    ]);
+    ];
+    const env = { ...process.env, TEST_BUNDLES_DIR: folder };
+    const { code, interrupted } = await runVisible(process.execPath, args, { env });
     return { tier, seconds: (Date.now() - started) / 1000, interrupted, ...count(report, code) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
