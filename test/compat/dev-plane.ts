@@ -1,41 +1,60 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { openPool } from '@hoodcloud/controlplane/db/database';
 import type { LocalState } from '@hoodcloud/controlplane/embedded/data-directory';
+import { postgresPrograms } from '@hoodcloud/controlplane/embedded/postgres-binaries';
 import { until } from '@hoodcloud/testkit/until';
 import { Child } from '../e2e/stack/child.ts';
 
-const PROGRAM = 'packages/controlplane/src/bin/hoodcloud.ts';
+/** The arguments with which Node starts a control plane. */
+export type Program = readonly string[];
 
-/** Runs `hoodcloud server …` of one source tree. @throws with its output */
-export async function runServerCommand(root: string, dataDir: string, ...words: string[]): Promise<void> {
-  const args = ['--import', 'tsx', join(root, PROGRAM), 'server', ...words, '--data-dir', dataDir];
-  await promisify(execFile)(process.execPath, args, {
-    env: { ...process.env, TEMPORAL_ADDRESS: '', DATABASE_URL: '' },
-  });
+const BUILD = "import('./tools/build/build-controlplane.mjs').then((it) => it.controlPlaneProgram()).then(console.log)";
+
+/**
+ * The control plane of one source tree, as that tree builds and caches it. From source, every start would compile
+ * each file and bundle the workflows again, which takes minutes on a busy machine.
+ */
+export async function builtProgram(root: string): Promise<Program> {
+  const { stdout } = await promisify(execFile)(process.execPath, ['--eval', BUILD], { cwd: root });
+  return [join(stdout.trimEnd().split('\n').at(-1) ?? '', 'hoodcloud.mjs')];
 }
 
-/** The `dev` role of one source tree, which is what `npm start` runs. */
+export function sourceProgram(root: string): Program {
+  return ['--import', 'tsx', join(root, 'packages/controlplane/src/bin/hoodcloud.ts')];
+}
+
+/** A build has no Postgres of its own, and the workflow histories must be in the data directory too. */
+function embeddedStores(): NodeJS.ProcessEnv {
+  const native = dirname(dirname(postgresPrograms().postgres));
+  return { ...process.env, TEMPORAL_ADDRESS: '', HOODCLOUD_POSTGRES_NATIVE: native };
+}
+
+/** Runs `hoodcloud server …`. @throws with its output */
+export async function runServerCommand(program: Program, dataDir: string, ...words: string[]): Promise<void> {
+  const args = [...program, 'server', ...words, '--data-dir', dataDir];
+  await promisify(execFile)(process.execPath, args, { env: { ...embeddedStores(), DATABASE_URL: '' } });
+}
+
+/** The `dev` role of one build, which is what `npm start` runs. */
 export class DevPlane {
   readonly #child: Child;
   readonly #dataDir: string;
 
   /** @param ports API, gateway and Temporal UI */
-  constructor(root: string, dataDir: string, ports: readonly number[]) {
+  constructor(program: Program, dataDir: string, ports: readonly number[]) {
     const [api, gateway, ui] = ports.map(String);
     const env = {
-      ...process.env,
-      TEMPORAL_ADDRESS: '', // the workflow histories must be in the data directory too
+      ...embeddedStores(),
       HOODCLOUD_API_PORT: api,
       HOODCLOUD_GATEWAY_PORT: gateway,
       HOODCLOUD_TEMPORAL_UI_PORT: ui,
       HOODCLOUD_HEARTBEAT_SECONDS: '2',
     };
-    const program = join(root, PROGRAM);
-    const command = [process.execPath, '--import', 'tsx', program, 'dev', '--data-dir', dataDir] as const;
-    this.#child = new Child(`the dev role of ${root}`, command, env, `${dataDir}.log`);
+    const command = [process.execPath, ...program, 'dev', '--data-dir', dataDir] as const;
+    this.#child = new Child(`the dev role of ${program.at(-1)}`, command, env, `${dataDir}.log`);
     this.#dataDir = dataDir;
   }
 

@@ -11,13 +11,14 @@ import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-vie
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { allFree } from '@hoodcloud/controlplane/embedded/child-server';
 import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
+import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import { until } from '@hoodcloud/testkit/until';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
 import { checkOutRelease, type Release } from '../../tools/compat/release-tree.ts';
 import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
 import type { TinyHost } from '../e2e/stack/tiny-host.ts';
 import type { TinyBehaviour } from '../e2e/stack/tiny-release.ts';
-import { DevPlane, runServerCommand } from './dev-plane.ts';
+import { builtProgram, DevPlane, type Program, runServerCommand, sourceProgram } from './dev-plane.ts';
 import { HeightExporter } from './height-exporter.ts';
 import { PatientHoodctl } from './patient-hoodctl.ts';
 
@@ -35,7 +36,7 @@ export class Installation {
   readonly #dataDir = join(this.#folder, 'data');
   readonly #agent = join(this.#folder, 'hoodcloud-agent.mjs');
   readonly #hosts: TinyHost[] = [];
-  #releaseRoot = '';
+  #releaseProgram: Program = [];
   #disposeRelease = (): void => undefined;
   #ports: number[] = [];
   #fixtures!: Fixtures;
@@ -45,15 +46,16 @@ export class Installation {
   async startRelease(release: Release): Promise<void> {
     chmodSync(this.#folder, 0o755); // Postgres runs as its own user
     const { root, dispose } = await checkOutRelease(release);
-    this.#releaseRoot = root;
     this.#disposeRelease = dispose;
+    // The build of 0.1.0 has no `dev` role.
+    this.#releaseProgram = release === '0.1.0' ? sourceProgram(root) : await builtProgram(root);
     const fixtures = ['chain-folder', 'tiny-host', 'tiny-release'].map(
       (name) => import(join(root, `test/e2e/stack/${name}.ts`)),
     );
     this.#fixtures = Object.assign({}, ...(await Promise.all(fixtures)));
     await this.exporter.listen();
     this.#ports = await lastingPorts();
-    this.plane = new DevPlane(root, this.#dataDir, this.#ports);
+    this.plane = new DevPlane(this.#releaseProgram, this.#dataDir, this.#ports);
     const cli = join(this.#folder, 'hoodctl.mjs');
     await Promise.all([bundle(root, 'cli', cli), bundle(root, 'agent', this.#agent), this.plane.start()]);
     this.hoodctl = new PatientHoodctl([process.execPath, cli], {
@@ -67,14 +69,15 @@ export class Installation {
    * @param from `backup`: the release saves a backup, and today's code restores it into an empty directory
    */
   async upgradeControlPlane(from: 'data directory' | 'backup' = 'data directory'): Promise<void> {
+    const program = await builtProgram(ROOT);
     await this.plane.stop();
     if (from === 'backup') {
       const backup = join(this.#folder, 'backup.tar.gz');
-      await runServerCommand(this.#releaseRoot, this.#dataDir, 'backup', backup);
+      await runServerCommand(this.#releaseProgram, this.#dataDir, 'backup', backup);
       rmSync(this.#dataDir, { recursive: true });
-      await runServerCommand(ROOT, this.#dataDir, 'restore', backup);
+      await runServerCommand(program, this.#dataDir, 'restore', backup);
     }
-    this.plane = new DevPlane(ROOT, this.#dataDir, this.#ports);
+    this.plane = new DevPlane(program, this.#dataDir, this.#ports);
     await this.plane.start();
   }
 
@@ -83,7 +86,7 @@ export class Installation {
    * running.
    */
   async upgradeAgents(hosts: readonly TinyHost[]): Promise<void> {
-    await bundle(ROOT, 'agent', `${this.#agent}.new`);
+    writeFileSync(`${this.#agent}.new`, await bundledProgram('agent'));
     await Promise.all(hosts.map(({ agent }) => agent.stop()));
     renameSync(`${this.#agent}.new`, this.#agent);
     const restarted = new Date();
