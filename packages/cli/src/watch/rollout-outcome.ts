@@ -81,6 +81,8 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
   const { unit } = counted[0];
   const count = counted.reduce((sum, one) => sum + one.count, 0);
   const isPartial = counted.length < stopped.length || counted.some(({ at_least }) => at_least);
-  if (isPartial && count === 0) return `${time} Missed ${unit}s could not be counted; see hoodctl signing.`;
+  // The last node's count arrives a few seconds after the rollout's end.
+  if (isPartial && count === 0)
+    return `${time} Missed ${unit}s: none so far, but not all are counted; see hoodctl rollout nodes.`;
   return `${time} Missed in total: ${missedText({ unit, count, at_least: isPartial })}.`;
 }

@@ -289,6 +289,19 @@ it('a failed attempt counts the blocks that were missed until the old version si
   expect(await missedAfter('MSSSMMMMSSM')).toEqual({ count: 4, unit: 'block', at_least: false });
 });
 
+it('a rollback that has passed its check has its count at once', async () => {
+  const node = await aNode();
+  const { rollout_node_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
+  const row = fixture.db.updateTable('rollout_nodes').where('id', '=', rollout_node_id);
+  await node.report(signs('SSS'));
+  await row.set({ started_at: NOW, attempt_direction: 'rollback' }).execute();
+  await node.report(signs('SSSMSS'));
+  await row.set({ status: 'rolled_back', ended_at: NOW }).execute();
+  await missedTurns(fixture.services).run(new Date());
+  const { items } = await listNodeUpgrades(fixture.db, node.nodeId, { limit: 1 });
+  expect(items[0].missed).toEqual({ count: 1, unit: 'block', at_least: false });
+});
+
 it('an attempt soon after another is held to the older baseline, but counts only its own missed blocks', async () => {
   const node = await aNode();
   await node.report(signs('SSS'));
