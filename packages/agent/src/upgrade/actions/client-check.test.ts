@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { create } from '@bufbuild/protobuf';
 import { HealthProbesSchema } from '@hoodcloud/contracts/wire/agent-v1';
@@ -60,11 +61,12 @@ it("Polkadot's workers go to --workers-path, and the upgrade is refused until ag
   const releaseFiles: string[] = [];
   const installed = { 'opt/polkadot': await program('1'), [`workers/${name}`]: await program('1') };
   const host = await ReleaseHost.make('opt/polkadot', installed, () => ({ releaseFiles }));
-  const node = spawn('sh', ['-c', 'read line', 'polkadot', '--workers-path', join(host.root, 'workers')]);
+  const node = spawn('sh', ['-c', 'echo; read line', 'polkadot', '--workers-path', join(host.root, 'workers')]);
   onTestFinished(async () => {
     node.kill();
     await host.dispose();
   });
+  await once(node.stdout, 'data'); // `spawn` can return before the kernel has set the command line
   const files = [{ path: name, member: null, ...host.publish(await program('worker 2')) }];
   const artifact = host.offer(await program('2'), { files });
   const runtime = Object.assign(host.files, { status: async () => ({ mainPid: node.pid }) });
