@@ -11,8 +11,9 @@ import { allEnded, expectCompleted, type Place, type Rollouts, storeEnded, store
 const SET_UP_MS = 900_000;
 const AGENTS = ['old', 'new'] as const;
 type Agents = (typeof AGENTS)[number];
+const IN_ORDER = { concurrent: false };
 
-describe.each(RELEASES)('what %s stored', (release) => {
+describe.each(RELEASES)('what %s stored', { concurrent: true }, (release) => {
   // In `npm test`, a release stores only what it added. The calendar and server backups came with 0.2.0.
   const isFirst = release === '0.1.0';
   const hasRollouts = byRun({ sample: isFirst, full: true });
@@ -68,7 +69,7 @@ describe.each(RELEASES)('what %s stored', (release) => {
     await Promise.all(Object.values(place.releases).map((server) => server.close()));
   });
 
-  describe(`today’s control plane on its ${from}`, () => {
+  describe(`today’s control plane on its ${from}`, IN_ORDER, () => {
     it('keeps every column', async () => {
       const now = await site.plane.columns();
       expect(columns).toContain('rollouts.status');
@@ -80,7 +81,7 @@ describe.each(RELEASES)('what %s stored', (release) => {
     });
   });
 
-  describe.each(AGENTS)('with %s agents', (agents) => {
+  describe.each(AGENTS)('with %s agents', IN_ORDER, (agents) => {
     beforeAll(async () => {
       if (agents === 'new') await site.upgradeAgents(hosts.new);
     }, SET_UP_MS);

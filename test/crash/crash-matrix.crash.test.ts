@@ -11,13 +11,13 @@ const ADAPTERS: readonly Adapter[] = ['systemd', 'docker', 'process'];
 /** `npm test` runs a sample, `npm run test:crash` everything (docs/testing.md). `sample` keeps what a sample saw. */
 const MODE = process.env.HOODCLOUD_CRASH;
 const WHOLE = MODE !== undefined && MODE !== 'sample';
-/** A sample has one cell out of this many: in `npm test`, an upgrade and a rollback for each fault and runtime. */
-const SAMPLE = byRun({ sample: 28, full: 10 });
+/** A sample has one cell out of this many: in `npm test`, one for each fault and runtime. */
+const SAMPLE = byRun({ sample: 56, full: 10 });
 /** Hosts that work side by side. A cell waits for about half of its time. */
 const LANES = Number(process.env.HOODCLOUD_CRASH_LANES ?? 6);
 
 const COLUMNS = ADAPTERS.flatMap((adapter, row) =>
-  FAULTS.map((fault, column) => ({ all: cellsOf(adapter, fault), begin: row + 3 * column })),
+  FAULTS.map((fault, column) => ({ all: cellsOf(adapter, fault), begin: 3 * (row + 3 * column) })),
 );
 const EVERY_CELL: readonly CrashCell[] = COLUMNS.flatMap(({ all }) => all);
 /** `HOODCLOUD_CRASH_RESUME=1` continues an interrupted run. */

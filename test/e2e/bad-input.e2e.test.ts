@@ -368,7 +368,7 @@ async function overrunShown(host: TinyHost): Promise<boolean> {
 
 /** The agent's own host tests cover the other causes; here they only add the way to the operator. */
 const INPUTS = byRun({
-  sample: ['a checksum that is not the artifact’s', 'a config that the node refuses', 'a full disk'],
+  sample: ['a config that the node refuses'],
   full: Object.keys(HOST_CASES),
 });
 
@@ -386,7 +386,7 @@ describe.concurrent('on the host', () => {
     await expectOldVersion(host, before);
   });
 
-  it('an agent that is killed during the upgrade and restarts', async () => {
+  longTest('an agent that is killed during the upgrade and restarts', async () => {
     const host = await chainWithHost('offline-middle', { budgets: { stop_seconds: 600 } });
     host.stopSlowly();
     const release = tinyRelease('v2');

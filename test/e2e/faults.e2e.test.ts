@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { byRun } from '@hoodcloud/testkit/full-run';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { writeChain } from './stack/chain-folder.ts';
@@ -68,35 +69,38 @@ async function silence(host: TinyHost): Promise<void> {
 }
 
 // Before the faults: for a while after an outage no host counts as offline.
-it('two hosts go offline in a rollout: it finishes without them, and records the real state of each', async () => {
-  const [begun, unaware, third] = hosts as [TinyHost, TinyHost, TinyHost];
-  const next = tinyRelease('v2');
-  const rowOf = async (host: TinyHost) => (await stack.nodesOf(id)).find(({ node_name }) => node_name === host.name);
-  const untilRow = (host: TinyHost, code: string) =>
-    until(`${host.name} to be ${code}`, async () => (await rowOf(host))?.why[0]?.code === code);
-  begun.stopSlowly();
-  process.kill(unaware.agent.pid, 'SIGSTOP');
-  const id = await stack.create(CHAIN, stack.offer(CHAIN, next), '--strategy', 'all_at_once', '--start');
-  await until('the node to be stopping', async () => begun.isClosing());
-  await until('the command to be sent', async () =>
-    (await rowOf(unaware))?.why.some(({ code }) => code === 'command_unacknowledged'),
-  );
-  await Promise.all([silence(begun), silence(unaware)]);
-  begun.stopAtLast();
-  for (const host of [begun, unaware]) await stack.plane.hoodctl.does('rollout', 'skip', id, host.name);
-  await stack.untilStatus(id, 'completed');
-  expect((await rowOf(third))?.status).toBe('succeeded');
-  expect(await stack.plane.hoodctl.does('rollout', 'status', id)).toContain('2 skipped nodes still need the upgrade');
+longTest(
+  'two hosts go offline in a rollout: it finishes without them, and records the real state of each',
+  async () => {
+    const [begun, unaware, third] = hosts as [TinyHost, TinyHost, TinyHost];
+    const next = tinyRelease('v2');
+    const rowOf = async (host: TinyHost) => (await stack.nodesOf(id)).find(({ node_name }) => node_name === host.name);
+    const untilRow = (host: TinyHost, code: string) =>
+      until(`${host.name} to be ${code}`, async () => (await rowOf(host))?.why[0]?.code === code);
+    begun.stopSlowly();
+    process.kill(unaware.agent.pid, 'SIGSTOP');
+    const id = await stack.create(CHAIN, stack.offer(CHAIN, next), '--strategy', 'all_at_once', '--start');
+    await until('the node to be stopping', async () => begun.isClosing());
+    await until('the command to be sent', async () =>
+      (await rowOf(unaware))?.why.some(({ code }) => code === 'command_unacknowledged'),
+    );
+    await Promise.all([silence(begun), silence(unaware)]);
+    begun.stopAtLast();
+    for (const host of [begun, unaware]) await stack.plane.hoodctl.does('rollout', 'skip', id, host.name);
+    await stack.untilStatus(id, 'completed');
+    expect((await rowOf(third))?.status).toBe('succeeded');
+    expect(await stack.plane.hoodctl.does('rollout', 'status', id)).toContain('2 skipped nodes still need the upgrade');
 
-  for (const host of [begun, unaware]) host.agent.start();
-  await untilRow(unaware, 'attempt_not_started');
-  expect(unaware.journal('stops')).toEqual([]);
-  await stack.plane.hoodctl.does('rollout', 'retry', id, unaware.name);
-  await until('all three to succeed', async () => (await stack.rollout(id)).succeeded_nodes === 3);
-  expect(hosts.map((host) => host.journal('stops').length)).toEqual([1, 1, 1]);
-  await Promise.all(hosts.map((host) => stack.untilKnown(host, next)));
-  release = next;
-});
+    for (const host of [begun, unaware]) host.agent.start();
+    await untilRow(unaware, 'attempt_not_started');
+    expect(unaware.journal('stops')).toEqual([]);
+    await stack.plane.hoodctl.does('rollout', 'retry', id, unaware.name);
+    await until('all three to succeed', async () => (await stack.rollout(id)).succeeded_nodes === 3);
+    expect(hosts.map((host) => host.journal('stops').length)).toEqual([1, 1, 1]);
+    await Promise.all(hosts.map((host) => stack.untilKnown(host, next)));
+    release = next;
+  },
+);
 
 it.each(FAULTS)(
   '%s in the middle of a batch: it completes, no node gets two commands, nothing is lost',

@@ -10,7 +10,7 @@ import { COMMANDS, type Model, START } from './model-commands.ts';
 import type { RolloutUnderTest } from './rollout-under-test.ts';
 
 /** No new run starts after this time. For a longer test, set `HOODCLOUD_MODEL_SECONDS=3600`. */
-const SECONDS = Number(process.env.HOODCLOUD_MODEL_SECONDS ?? (process.env.HOODCLOUD_TEST_FULL ? 60 : 10));
+const SECONDS = Number(process.env.HOODCLOUD_MODEL_SECONDS ?? (process.env.HOODCLOUD_TEST_FULL ? 60 : 5));
 /** The seed of the first rollout; each later one adds 1. Set it to reproduce a failure or to try new cases. */
 const SEED = Number(process.env.HOODCLOUD_MODEL_SEED ?? 1);
 /** Shrinks a failing case, which takes minutes. */

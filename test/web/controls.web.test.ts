@@ -1,6 +1,7 @@
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { accessibilityViolations, DASHBOARD, DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
@@ -96,7 +97,7 @@ it('a second person sees the consequences and approves with a reason', async () 
   expect(await controls(fleet.waitingId)).toEqual([approval]);
 });
 
-it('an action is rejected if the rollout changed while the dialog was open (If-Match)', async () => {
+longTest('an action is rejected if the rollout changed while the dialog was open (If-Match)', async () => {
   const page = await look(`/rollouts/${fleet.rolloutId}`, 'validator-01');
   await button(page, 'Pause').click();
   const path = `/rollouts/${fleet.rolloutId}/pause`;
@@ -134,7 +135,7 @@ it('a node page shows the outcome of each rollout and the log of the failed vers
   expect(await accessibilityViolations(page)).toEqual([]);
 });
 
-it('clicking a fleet count filters the nodes and updates the URL', async () => {
+longTest('clicking a fleet count filters the nodes and updates the URL', async () => {
   const page = await look('/nodes', 'full-0003');
   await page.getByRole('list', { name: 'Version drift' }).getByText('5 × v0.21.0').waitFor();
   await page.getByRole('button', { name: /degraded/ }).click();
@@ -144,7 +145,7 @@ it('clicking a fleet count filters the nodes and updates the URL', async () => {
   await expect.poll(() => page.getByRole('table', { name: 'nodes' }).getAttribute('aria-rowcount')).toBe('13');
 });
 
-it('the audit log is filtered by the server, and the filter is in the URL', async () => {
+longTest('the audit log is filtered by the server, and the filter is in the URL', async () => {
   const page = await look('/audit', 'v0.21.0 fixes the halt');
   await page.getByLabel('Actor', { exact: true }).fill('nobody');
   await page.getByText('No events match.').waitFor();
@@ -153,7 +154,7 @@ it('the audit log is filtered by the server, and the filter is in the URL', asyn
   await page.getByText('validator-01').first().waitFor();
 });
 
-it('shortcuts open pages and move the focus, and can be disabled (WCAG 2.1.4)', async () => {
+longTest('shortcuts open pages and move the focus, and can be disabled (WCAG 2.1.4)', async () => {
   const page = await look('/rollouts', APPROVAL);
   await page.keyboard.press('g');
   await page.keyboard.press('c');

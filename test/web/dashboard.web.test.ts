@@ -1,6 +1,7 @@
 import { appendEvent } from '@hoodcloud/controlplane/events/append-event';
 import { publishEvents } from '@hoodcloud/controlplane/events/event-relay';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { accessibilityViolations, DASHBOARD, DESKTOP, openBrowser, type SignedIn, signIn } from './browser.ts';
@@ -87,7 +88,7 @@ it('a wrong key is rejected with a message and is not stored', async () => {
   await page.close();
 });
 
-it('a list renders only the visible rows and loads more on scrolling', async () => {
+longTest('a list renders only the visible rows and loads more on scrolling', async () => {
   const { page, close } = await enter();
   await open(page, '/nodes', 'full-0003');
   const rows = page.getByRole('table', { name: 'nodes' });

@@ -145,7 +145,7 @@ it('a rollout is started, paused, resumed, retried and rolled back', async () =>
   expect(complaints).toEqual([]);
 });
 
-it('canaries are approved, a node is skipped, the threshold is ignored and the rollout is canceled', async () => {
+longTest('canaries are approved, a node is skipped, the threshold is ignored and the rollout is canceled', async () => {
   const { page, complaints } = tab;
   const names = ['live-k', 'live-l', 'live-m', 'live-n'];
   const { rolloutId, answer } = await scene('live-two', names, {

@@ -1,5 +1,6 @@
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { GROUP_BINARIES, insertGroupComponents } from '@hoodcloud/testkit/group-rows';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -69,7 +70,7 @@ async function confirm(name: string, texts: Record<string, string> = { Reason: '
   await tab.page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
 
-it('a group is planned with a schedule and an order, created and staged, and shows its readiness', async () => {
+longTest('a group is planned with a schedule and an order, created and staged, and shows its readiness', async () => {
   await tab.page.goto(`${url}/groups/new?chain=pair&upgrade=companion-v2`);
   await choose('Add an upgrade', 'execution-v2');
   await press('Move up execution-v2');
@@ -122,7 +123,7 @@ it('a node is held, pinned and released', async () => {
   expect(await holds()).toEqual([]);
 });
 
-it('a freeze is created, edited and deleted, but never overwritten unseen', async () => {
+longTest('a freeze is created, edited and deleted, but never overwritten unseen', async () => {
   const path = '/policies/freeze/payout';
   const spec = async () => (await api.call<{ spec: object }>('GET', path)).body.spec;
   const freeze = { Name: 'payout', Message: 'Payout day', Reason: 'as agreed', Chains: 'pair' };

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { GatewayFixture } from '@hoodcloud/controlplane/testing/gateway/gateway-fixture';
 import { ApiFixture, TEST_PROFILE } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { byRun } from '@hoodcloud/testkit/full-run';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { checksumOf, insertNode } from '@hoodcloud/testkit/rows';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -123,7 +124,7 @@ it('a fork fixes the strategy in the form, and its plan says when nodes are swap
   await close();
 });
 
-it('form errors and rule violations are shown at their fields and prevent saving', async () => {
+longTest('form errors and rule violations are shown at their fields and prevent saving', async () => {
   const { page, close } = await enter();
   await page.goto(`${url}/plans/new`);
   await button(page, 'Show the plan').click();
@@ -175,7 +176,7 @@ it.each(LOOKS.slice(0, TAKES_SCREENSHOTS ? LOOKS.length : byRun({ sample: 1, ful
   },
 );
 
-it('a plan shows which hosts would refuse, their notes, and which were not checked', async () => {
+longTest('a plan shows which hosts would refuse, their notes, and which were not checked', async () => {
   const fleet = GatewayFixture.over(api.database);
   const { page, complaints, close } = await enter();
   const { nodeId, credential } = await fleet.joinedNode({ name: 'val-8', variables: '{"rpc_password":"x"}' });

@@ -3,6 +3,7 @@ import { jwtAuthenticator } from '@hoodcloud/controlplane/auth/jwt';
 import { OidcDiscovery } from '@hoodcloud/controlplane/auth/oidc-discovery';
 import { grantsOf } from '@hoodcloud/controlplane/auth/scope-grants';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
 import { insertRollout } from '@hoodcloud/testkit/rows';
 import type { Browser, Page } from 'playwright-core';
@@ -105,7 +106,7 @@ it('a user signs in at the OpenID provider, returns to the same page, and acts u
   expect(complaints).toEqual([]);
 });
 
-it('tokens stay in memory, are renewed before they expire, and are lost on reload', async () => {
+longTest('tokens stay in memory, are renewed before they expire, and are lost on reload', async () => {
   await signInAs('anna', '/rollouts');
   await isLive();
   expect(await page.evaluate('sessionStorage.length + localStorage.length + document.cookie.length')).toBe(0);
@@ -146,7 +147,7 @@ it('a sign-in fails if it was not started in this tab or the provider refused it
   await page.getByRole('alert').filter({ hasText: 'The provider refused: You may not.' }).waitFor();
 });
 
-it('signing out ends the session at the provider too', async () => {
+longTest('signing out ends the session at the provider too', async () => {
   await signInAs('anna', '/rollouts');
   await isLive();
   await page.getByRole('button', { name: 'Account' }).click();

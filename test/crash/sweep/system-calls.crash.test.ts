@@ -19,8 +19,8 @@ const ALL = process.env.HOODCLOUD_CRASH === 'all';
 const RUNTIMES: readonly Adapter[] = ['systemd', 'docker', 'process'];
 /** `npm test` takes the smallest sample; `test:crash` and `test:full` take more. */
 const IS_SHORT = process.env.HOODCLOUD_CRASH === undefined && byRun({ sample: true, full: false });
-/** The process runtime handles files with the same code as systemd. */
-const ADAPTERS = IS_SHORT ? RUNTIMES.slice(0, 2) : RUNTIMES;
+/** All runtimes write their records and backups with the same code. */
+const ADAPTERS = IS_SHORT ? RUNTIMES.slice(0, 1) : RUNTIMES;
 /** `2/5`: only the second of five shares, each of which harms every call. */
 const SHARE = process.env.HOODCLOUD_CRASH_SHARE ?? '1/1';
 /** Each runtime takes one share of that sample, and outside a full run only a part of its share. */

@@ -4,12 +4,12 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 /** The files that take longest in their tier, by the part of the name before the first dot. */
 const LONGEST = [
   ...['sdk-good-upgrades', 'sdk-jailing'],
-  ...['sdk-forks', 'quorum', 'sdk-fork', 'live-chain', 'upgrade-from-release', 'controls'],
-  ...['bad-input', 'faults', 'health'],
+  ...['sdk-forks', 'quorum', 'upgrade-from-release', 'sdk-fork', 'live-chain', 'controls'],
+  ...['sdk-signing', 'bad-input', 'faults', 'health'],
   ...['docker-adapter', 'systemd-adapter'],
   ...['live-rollout', 'dashboard'],
-  ...['rollout-group', 'engine-losses', 'group-controls', 'large-batch', 'rollout-commands'],
-  'nats-outage',
+  ...['host-by-host', 'rollout-group', 'engine-losses', 'group-controls', 'large-batch', 'rollout-commands'],
+  ...['armed-fork', 'nats-outage'],
   ...['cosmovisor', 'process-adapter', 'wrapped-node', 'interfaces', 'agent', 'rollback-command', 'terminal'],
 ];
 

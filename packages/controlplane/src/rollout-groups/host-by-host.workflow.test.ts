@@ -1,6 +1,8 @@
 import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import { GroupLab } from '@hoodcloud/testkit/group-lab';
 import type { GroupRowParts } from '@hoodcloud/testkit/group-rows';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { type LabCommand, RolloutLab, type ScriptedAnswer } from '@hoodcloud/testkit/rollout-lab';
 import { checksumOf, insertPolicy } from '@hoodcloud/testkit/rows';
 import { sql } from 'kysely';
@@ -154,23 +156,26 @@ it.each([
   expect(await groups.statuses(groupId)).toEqual([status, status]);
 });
 
-it.each([0, 1])('component %i is not restarted where it already runs the target', async (index) => {
-  lab.script = {};
-  const { groupId, nodes } = await start(1, { stage: true }, (ids) =>
-    lab.db
-      .updateTable('node_components')
-      .set({ running_checksum: checksumOf('b') })
-      .where('node_id', 'in', ids)
-      .where('binary_name', '=', index === 0 ? 'execution' : 'companion')
-      .execute(),
-  );
-  await groups.until(groupId, 'completed');
-  await groups.order(groupId, 'rollback');
-  await groups.until(groupId, 'rolled_back');
-  expect(changes(nodes)).toEqual([[UP[1 - index], DOWN[1 - index]]]);
-});
+it.each(byRun({ sample: [0], full: [0, 1] }))(
+  'component %i is not restarted where it already runs the target',
+  async (index) => {
+    lab.script = {};
+    const { groupId, nodes } = await start(1, { stage: true }, (ids) =>
+      lab.db
+        .updateTable('node_components')
+        .set({ running_checksum: checksumOf('b') })
+        .where('node_id', 'in', ids)
+        .where('binary_name', '=', index === 0 ? 'execution' : 'companion')
+        .execute(),
+    );
+    await groups.until(groupId, 'completed');
+    await groups.order(groupId, 'rollback');
+    await groups.until(groupId, 'rolled_back');
+    expect(changes(nodes)).toEqual([[UP[1 - index], DOWN[1 - index]]]);
+  },
+);
 
-it('a host whose second component cannot be rolled back returns to the new pair, until a retry', async () => {
+longTest('a host whose second component cannot be rolled back returns to the new pair, until a retry', async () => {
   answer('companion v1.0.0', { outcome: 'refused', error: 'the backup is gone' });
   const { groupId, nodes, node, leader, follower } = await start(1);
   await groups.until(groupId, 'completed');
@@ -192,7 +197,7 @@ it('a group does not call itself rolled back while an undo has failed', async ()
   expect(incidents).toEqual([{ category: 'upgrade_failed' }]);
 });
 
-it('a cancel does not wait for an offline host, which is judged as a whole when it returns', async () => {
+longTest('a cancel does not wait for an offline host, which is judged as a whole when it returns', async () => {
   lab.script.health = () => null;
   const { groupId, nodes, node, follower } = await start(1);
   await lab.waitFor('the checks', async () => (await lab.row(follower, node)).status === 'validating');
@@ -206,7 +211,7 @@ it('a cancel does not wait for an offline host, which is judged as a whole when 
   expect(changes(nodes)).toEqual([[...UP, ...UNDO]]);
 });
 
-it('a half-changed host is finished after its workflow is lost and its worker is restarted', async () => {
+longTest('a half-changed host is finished after its workflow is lost and its worker is restarted', async () => {
   answer('execution v2.0.0', 'silent');
   const { groupId, nodes, node, leader } = await start(1);
   await untilChanges(nodes, 1);
@@ -221,7 +226,7 @@ it('a half-changed host is finished after its workflow is lost and its worker is
   expect(changes(nodes)).toEqual([UP]);
 });
 
-it.each([true, false])(
+it.each(byRun({ sample: [true], full: [true, false] }))(
   'a node that regresses after its check pauses the group (host by host: %s)',
   async (host_by_host) => {
     let first: string | undefined;
@@ -246,26 +251,33 @@ it.each([true, false])(
   },
 );
 
-it("a disruption budget counts hosts, and a later component's breaking migration needs the canary's approval", async () => {
-  await insertPolicy(lab.db, 'disruption_budget', 'one', { scope: { labels: { pool: 'a' } }, max_unavailable: 1 });
-  const { groupId, nodes, leader } = await start(3, { request: { strategy: 'canary', batch_size: 2 } }, async (ids) => {
-    await lab.db
-      .updateTable('nodes')
-      .set({ labels: json({ pool: 'a' }) })
-      .where('id', 'in', ids)
-      .execute();
-    const component_order = sql`jsonb_set(component_order, '{1,draft,upgrade,migration_type}', '"breaking"')`;
-    await lab.db.updateTable('rollout_groups').set({ component_order }).where('status', '=', 'pending').execute();
-  });
-  await lab.waitFor('the approval to be due', async () =>
-    (await findGroupStatus(lab.db, groupId))?.components[0]?.blocked_by.some(
-      ({ code }) => code === 'waiting_for_approval',
-    ),
-  );
-  expect(changes(nodes)).toEqual([UP]);
-  await groups.heartbeats(nodes);
-  await lab.order(leader, 'approve_canary');
-  await lab.waitFor('the second host', async () => (await lab.rollout(leader)).succeeded_nodes === 2);
-  expect(changes(nodes)).toEqual([UP, UP]);
-  expect(JSON.stringify((await lab.rollout(leader)).last_decision)).toContain('disruption_budget_reached');
-});
+longTest(
+  "a disruption budget counts hosts, and a later component's breaking migration needs the canary's approval",
+  async () => {
+    await insertPolicy(lab.db, 'disruption_budget', 'one', { scope: { labels: { pool: 'a' } }, max_unavailable: 1 });
+    const { groupId, nodes, leader } = await start(
+      3,
+      { request: { strategy: 'canary', batch_size: 2 } },
+      async (ids) => {
+        await lab.db
+          .updateTable('nodes')
+          .set({ labels: json({ pool: 'a' }) })
+          .where('id', 'in', ids)
+          .execute();
+        const component_order = sql`jsonb_set(component_order, '{1,draft,upgrade,migration_type}', '"breaking"')`;
+        await lab.db.updateTable('rollout_groups').set({ component_order }).where('status', '=', 'pending').execute();
+      },
+    );
+    await lab.waitFor('the approval to be due', async () =>
+      (await findGroupStatus(lab.db, groupId))?.components[0]?.blocked_by.some(
+        ({ code }) => code === 'waiting_for_approval',
+      ),
+    );
+    expect(changes(nodes)).toEqual([UP]);
+    await groups.heartbeats(nodes);
+    await lab.order(leader, 'approve_canary');
+    await lab.waitFor('the second host', async () => (await lab.rollout(leader)).succeeded_nodes === 2);
+    expect(changes(nodes)).toEqual([UP, UP]);
+    expect(JSON.stringify((await lab.rollout(leader)).last_decision)).toContain('disruption_budget_reached');
+  },
+);

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { byRun } from '@hoodcloud/testkit/full-run';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { WorkerProcess } from '@hoodcloud/testkit/worker-process';
@@ -95,8 +96,9 @@ it('the sweep does not duplicate a message that is already queued', async () => 
   await lab.until(rolloutId, 'completed');
 });
 
-describe('a worker', () => {
-  it('killed by SIGKILL in the middle of a batch is replaced, and nothing is lost or repeated', async () => {
+longTest(
+  'a worker killed by SIGKILL in the middle of a batch is replaced, and nothing is lost or repeated',
+  async () => {
     const build = await controlPlaneProgram();
     await lab.stopWorker();
     const first = await WorkerProcess.start(lab, build);
@@ -119,8 +121,8 @@ describe('a worker', () => {
       await second.stop();
       await lab.startWorker();
     }
-  });
-});
+  },
+);
 
 longTest('Temporal killed in the middle does not block controls, and receives them when it is back', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-temporal-'));
@@ -154,9 +156,10 @@ longTest('Temporal killed in the middle does not block controls, and receives th
 
 describe('continue-as-new', () => {
   it('loses no signal, however many arrive while it happens', async () => {
-    const { rolloutId } = await lab.scene(12, { batch_size: 1 });
-    // The eleventh node is held, so that no signal can meet a workflow that has ended.
-    const held = () => lab.commandsOf(rolloutId, 'UPGRADE').length > 10;
+    const batches = byRun({ sample: 4, full: 10 });
+    const { rolloutId } = await lab.scene(batches + 2, { batch_size: 1 });
+    // The next node is held, so that no signal can meet a workflow that has ended.
+    const held = () => lab.commandsOf(rolloutId, 'UPGRADE').length > batches;
     lab.script.agent = () => (held() ? 'silent' : { outcome: 'completed' });
     await lab.start(rolloutId);
     const handle = lab.client.workflow.getHandle(rolloutWorkflowId(rolloutId));
@@ -164,7 +167,7 @@ describe('continue-as-new', () => {
     let sent = 0;
     const ended = async () => (await lab.rows(rolloutId)).filter((row) => row.status === 'succeeded').length;
     // Each batch continues as new, and a direct signal is in flight around each of those points.
-    while ((await ended()) < 10) {
+    while ((await ended()) < batches) {
       await handle.signal('force');
       sent += 1;
     }
@@ -176,7 +179,7 @@ describe('continue-as-new', () => {
       .where('rollout_id', '=', rolloutId)
       .where('kind', '=', 'force')
       .execute();
-    expect(sent).toBeGreaterThan(12);
+    expect(sent).toBeGreaterThan(batches + 2);
     expect(stored).toHaveLength(sent);
   }, 300_000);
 });

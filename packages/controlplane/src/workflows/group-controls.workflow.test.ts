@@ -94,7 +94,7 @@ describe('losses', () => {
     expect(await groups.upgrades(groupId)).toHaveLength(4);
   });
 
-  it('a component still starts when the activity result that starts it is lost with its worker', async () => {
+  longTest('a component still starts when the activity result that starts it is lost with its worker', async () => {
     const { groupId, nodes } = await groups.scene(1);
     await groups.order(groupId, 'start');
     await groups.untilReason(groupId, 'component_gate');
@@ -107,7 +107,7 @@ describe('losses', () => {
     expect(await groups.upgrades(groupId)).toEqual(['execution v2.0.0', 'companion v2.0.0']);
   });
 
-  it('a worker that restarts at the gate forgets nothing', async () => {
+  longTest('a worker that restarts at the gate forgets nothing', async () => {
     const { groupId, nodes } = await groups.scene(2);
     await groups.order(groupId, 'start');
     await groups.untilReason(groupId, 'component_gate');

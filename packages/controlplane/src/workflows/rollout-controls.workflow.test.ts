@@ -1,3 +1,4 @@
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { rolloutWorkflowId } from './workflow-ids.ts';
@@ -195,7 +196,7 @@ describe('rollback', () => {
     expect(incidents).toMatchObject([{ category: 'upgrade_rollback_failed', severity: 'critical', node_id: bad }]);
   });
 
-  it('pauses at its first failure, lets that node be retried, and continues after a resume', async () => {
+  longTest('pauses at its first failure, lets that node be retried, and continues after a resume', async () => {
     const { rolloutId, nodes } = await lab.scene(2, { batch_size: 1 });
     const rows = () => Promise.all(nodes.map((node) => lab.row(rolloutId, node)));
     await lab.start(rolloutId);

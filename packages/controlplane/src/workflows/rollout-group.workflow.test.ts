@@ -174,7 +174,7 @@ describe('the gate', () => {
     await groups.until(groupId, 'completed');
   });
 
-  it('is not checked for a component that an operator skipped', async () => {
+  longTest('is not checked for a component that an operator skipped', async () => {
     const { groupId } = await groups.scene(1);
     await groups.order(groupId, 'start');
     await groups.untilReason(groupId, 'component_gate');

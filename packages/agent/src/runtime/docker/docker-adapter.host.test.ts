@@ -17,15 +17,34 @@ const binds = [
 /** By host: the tests that `npm test` runs. Containers are expensive, so the others are left to the full run. */
 const SAMPLES: Readonly<Record<string, RegExp>> = {
   contract: /adapter the (hold|backup) |is installed once|is refused when|is not started|never killed|says why/,
-  trouble: /leaves one container|Docker itself was killed|data would be lost|requires credentials/,
-  backups: /after a prune|power loss cut short|share a data directory/,
   layer: /never go backwards/,
-  steps: /runs hooks in the old image/,
   compose: /has one container after an upgrade/,
   status: /has crashed when it exited|names its copy|a busy Docker|is named only if/,
-  moving: /Compose service/,
-  preflight: /refuses one that cannot run|the uid changes/,
 };
+
+const FILES: readonly (readonly [title: string, host: string, file: string])[] = [
+  ['keeps the contract of runtime adapters', 'contract', '../../testing/docker/docker-conformance.inside.ts'],
+  ['handles failures of hosts, Docker and registries', 'trouble', '../../testing/docker/docker-adapter.inside.ts'],
+  [
+    'leaves no old container behind, and removes nobody else’s',
+    'backups',
+    '../../testing/docker/docker-backups.inside.ts',
+  ],
+  ['runs hooks with the container’s settings', 'steps', '../../testing/docker/container-hooks.inside.ts'],
+  [
+    'keeps one instance and the rollback under Compose and prune',
+    'compose',
+    '../../testing/docker/docker-compose.inside.ts',
+  ],
+  [
+    'reports crashes, duplicates, health and a stop that is ignored',
+    'status',
+    '../../testing/docker/docker-status.inside.ts',
+  ],
+  ['keeps the files outside the mounts', 'layer', '../../testing/docker/container-layer.inside.ts'],
+  ['lets a node move out only once nothing can start it', 'moving', '../../testing/docker/move-out.inside.ts'],
+  ['refuses an unfit image before the stop', 'preflight', '../../testing/docker/preflight.inside.ts'],
+];
 
 describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
   let lab: DockerLab;
@@ -44,33 +63,15 @@ describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
   }
 
   // In parallel, since they mostly wait.
-  it.concurrent.each([
-    ['keeps the contract of runtime adapters', 'contract', '../../testing/docker/docker-conformance.inside.ts'],
-    ['handles failures of hosts, Docker and registries', 'trouble', '../../testing/docker/docker-adapter.inside.ts'],
-    [
-      'leaves no old container behind, and removes nobody else’s',
-      'backups',
-      '../../testing/docker/docker-backups.inside.ts',
-    ],
-    ['runs hooks with the container’s settings', 'steps', '../../testing/docker/container-hooks.inside.ts'],
-    [
-      'keeps one instance and the rollback under Compose and prune',
-      'compose',
-      '../../testing/docker/docker-compose.inside.ts',
-    ],
-    [
-      'reports crashes, duplicates, health and a stop that is ignored',
-      'status',
-      '../../testing/docker/docker-status.inside.ts',
-    ],
-    ['keeps the files outside the mounts', 'layer', '../../testing/docker/container-layer.inside.ts'],
-    ['lets a node move out only once nothing can start it', 'moving', '../../testing/docker/move-out.inside.ts'],
-    ['refuses an unfit image before the stop', 'preflight', '../../testing/docker/preflight.inside.ts'],
-  ] as const)('%s', { timeout: 600_000 }, async (_, host, file) => {
-    const only = byRun({ sample: SAMPLES[host], full: undefined });
-    const tests = await vitestInside(await unusedHost(host), inside(file), only);
-    for (const { name, passed } of tests) console.log(`${passed ? '✓' : '✗'} ${name}`);
-    expect(tests.filter(({ passed }) => !passed)).toEqual([]);
-    expect(tests.length).toBeGreaterThan(0);
-  });
+  it.concurrent.each(byRun({ sample: FILES.filter(([, host]) => host in SAMPLES), full: FILES }))(
+    '%s',
+    { timeout: 600_000 },
+    async (_, host, file) => {
+      const only = byRun({ sample: SAMPLES[host], full: undefined });
+      const tests = await vitestInside(await unusedHost(host), inside(file), only);
+      for (const { name, passed } of tests) console.log(`${passed ? '✓' : '✗'} ${name}`);
+      expect(tests.filter(({ passed }) => !passed)).toEqual([]);
+      expect(tests.length).toBeGreaterThan(0);
+    },
+  );
 });

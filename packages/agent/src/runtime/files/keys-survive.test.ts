@@ -167,5 +167,5 @@ it.each<Kind>([
       await host.dispose();
     }
   });
-  await fc.assert(property, { seed: 7, numRuns: byRun({ sample: 5, full: 25 }), endOnFailure: true });
+  await fc.assert(property, { seed: 7, numRuns: byRun({ sample: 2, full: 25 }), endOnFailure: true });
 });

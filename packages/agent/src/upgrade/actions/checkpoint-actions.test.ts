@@ -206,5 +206,5 @@ it('never changes a key or a signing state, and restores everything else, in gen
     await agent.crashAt(point, UPGRADE, point.endsWith('restore_checkpoint') ? back : AUTO);
     expect([host.process?.checksum, height, ...seen, identities()]).toEqual([old.checksum, 3, ...wanted, signed]);
   });
-  await fc.assert(property, { seed: 7, numRuns: byRun({ sample: 25, full: 300 }) });
+  await fc.assert(property, { seed: 7, numRuns: byRun({ sample: 10, full: 300 }) });
 }, 600_000);

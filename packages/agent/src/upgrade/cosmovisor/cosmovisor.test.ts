@@ -75,26 +75,29 @@ describe('before the plan', () => {
     await expect.poll(files, { timeout: 60_000 }).toEqual([JSON.stringify(PLAN), JSON.stringify([later])]);
   });
 
-  test('a patch and a failed replacement leave the release in place, and an undo returns to the patch', async () => {
-    node = await CosmovisorHost.start();
-    await node.arm('v2');
-    const patch = Buffer.concat([await release('patched'), Buffer.from('v1\n')]);
-    const artifact = {
-      kind: ArtifactKind.FILE,
-      url: node.host.releases.publish('patch', patch),
-      checksum: checksumOf(patch),
-    };
-    expect(await node.send(Operation.UPGRADE, 'v1.1', { artifact })).toMatchObject(COMPLETED);
-    const wrong = { ...artifact, checksum: checksumOf('another file') };
-    expect(await node.arm('v2.1', { artifact: wrong })).toMatchObject({ errorCode: 'checksum_mismatch' });
-    expect(await upgrades()).toEqual(['v2%20final']);
-    expect(await node.read(BINARY)).toMatch(/\nv2\n$/);
+  longTest(
+    'a patch and a failed replacement leave the release in place, and an undo returns to the patch',
+    async () => {
+      node = await CosmovisorHost.start();
+      await node.arm('v2');
+      const patch = Buffer.concat([await release('patched'), Buffer.from('v1\n')]);
+      const artifact = {
+        kind: ArtifactKind.FILE,
+        url: node.host.releases.publish('patch', patch),
+        checksum: checksumOf(patch),
+      };
+      expect(await node.send(Operation.UPGRADE, 'v1.1', { artifact })).toMatchObject(COMPLETED);
+      const wrong = { ...artifact, checksum: checksumOf('another file') };
+      expect(await node.arm('v2.1', { artifact: wrong })).toMatchObject({ errorCode: 'checksum_mismatch' });
+      expect(await upgrades()).toEqual(['v2%20final']);
+      expect(await node.read(BINARY)).toMatch(/\nv2\n$/);
 
-    await node.reachPlan();
-    expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
-    const undone = await node.send(Operation.COMPENSATE, 'v2');
-    expect(undone).toMatchObject({ outcome: Outcome.ROLLED_BACK, runningChecksum: checksumOf(patch) });
-  });
+      await node.reachPlan();
+      expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
+      const undone = await node.send(Operation.COMPENSATE, 'v2');
+      expect(undone).toMatchObject({ outcome: Outcome.ROLLED_BACK, runningChecksum: checksumOf(patch) });
+    },
+  );
 
   test('disarming and unstaging remove what the agent placed, and never what the operator placed', async () => {
     node = await CosmovisorHost.start();

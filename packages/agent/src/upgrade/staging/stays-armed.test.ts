@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ArtifactKind, type CommandResult, CommandType, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
 import { writeWithFolders } from '../../testing/conformance/conformance.ts';
@@ -97,7 +98,7 @@ test('a replacement that is staged takes over', async () => {
   await expectSwapTo(hotfix);
 });
 
-test('a release of several files outlasts a patch and a failed replacement', async () => {
+longTest('a release of several files outlasts a patch and a failed replacement', async () => {
   const { url, checksum } = await publish('library', Buffer.from('a library'));
   const tree = { ...(await publish('tree')), files: [{ path: 'libvm.so', url, checksum }] };
   expect(await send(Operation.STAGE, tree, PLAN)).toMatchObject(COMPLETED);
@@ -137,7 +138,7 @@ test.each([
   expect(await result).toMatchObject({ errorCode: 'swap_due' });
 });
 
-test('an agent that was killed while the release had made room finds it again', async () => {
+longTest('an agent that was killed while the release had made room finds it again', async () => {
   await host.stopAgent();
   const orders = await StagedCommands.open(join(host.folder, 'state'));
   const aside = [join(host.folder, 'bin', '.download-node')];
