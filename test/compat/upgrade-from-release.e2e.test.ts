@@ -82,6 +82,7 @@ describe.each(RELEASES)('what %s stored', { concurrent: true }, (release) => {
   });
 
   describe.each(AGENTS)('with %s agents', IN_ORDER, (agents) => {
+    // biome-ignore lint/suspicious/noDuplicateTestHooks: the rule does not see a `describe.each` that has options
     beforeAll(async () => {
       if (agents === 'new') await site.upgradeAgents(hosts.new);
     }, SET_UP_MS);
