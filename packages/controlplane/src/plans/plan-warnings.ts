@@ -24,6 +24,7 @@ import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
 import { readAnnouncements } from '../upcoming/store/announcements.ts';
+import { earlierRollbackWarnings } from './earlier-rollback.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
 import { templateWarnings } from './template-warnings.ts';
 
@@ -52,6 +53,7 @@ export async function planWarnings(
     ...(view.known_as
       ? [`Nodes have run this very file as ${view.known_as.join(', ')}. Check that it is ${view.target_version}.`]
       : []),
+    ...(await earlierRollbackWarnings(db, draft)),
     ...prepared.calendarWarnings,
     ...warnings(prepared, eligible, random),
     ...(view.host_checks ? refusalWarnings(view.host_checks) : []),

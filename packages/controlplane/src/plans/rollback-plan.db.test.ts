@@ -206,3 +206,10 @@ describe('a newer attempt', () => {
     expect((await request()).status).toBe(200);
   });
 });
+
+it('names the config files whose changes are undone', async () => {
+  const { plan } = await completed({ release_spec: json({ config_edits: [{ path: 'config/app.toml' }] }) });
+  expect((await plan()).components[0]?.warnings).toEqual([
+    "The upgrade's changes to these files are undone too: config/app.toml.",
+  ]);
+});

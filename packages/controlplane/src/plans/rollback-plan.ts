@@ -2,9 +2,11 @@ import { namesText } from '@hoodcloud/contracts/http/plan-text';
 import type { ComponentRollbackView, RollbackPlanView } from '@hoodcloud/contracts/http/rollback-plan';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { rollbackHooks } from '@hoodcloud/domain/state/vendor-hook';
+import { parseConfigChanges } from '../config-rendering/stored-config-change.ts';
 import type { Db } from '../db/database.ts';
 import { claimantOf, loadClaim } from '../rollouts/claim/claim-chain.ts';
 import { isCovered, loadRollbackNodes, type RollbackNode } from '../rollouts/control/rollback-nodes.ts';
+import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
 import type { ChainFiles } from '../rollouts/snapshot/chain-facts.ts';
 import { ownerOf } from '../rollouts/store/chain-owner.ts';
@@ -55,7 +57,12 @@ async function componentView(
     })),
     hooks: rollbackHooks(storedHooks(rollout), capabilities).map(hookView),
     recovery_plan: rollout.recovery_plan,
-    warnings: [...(await chainWarnings(db, rollout)), ...nodeWarnings(rollout, all), ...hookWarnings(rollout, nodes)],
+    warnings: [
+      ...(await chainWarnings(db, rollout)),
+      ...nodeWarnings(rollout, all),
+      ...configWarnings(rollout),
+      ...hookWarnings(rollout, nodes),
+    ],
   };
 }
 
@@ -101,6 +108,14 @@ function nodeWarnings({ offline_policy }: RolloutRow, all: readonly RollbackNode
       nodes.filter(({ online }) => !online),
     ),
   ];
+}
+
+function configWarnings(rollout: RolloutRow): string[] {
+  const files = [...parseConfigChanges(rollout.config_changes), ...(releaseSpecOf(rollout).config_edits ?? [])];
+  return naming(
+    "The upgrade's changes to these files are undone too",
+    files.map(({ path }) => ({ name: path })),
+  );
 }
 
 function hookWarnings(rollout: RolloutRow, nodes: readonly RollbackNode[]): string[] {

@@ -265,3 +265,18 @@ describe('the estimate of a plan', () => {
     expect(one.warnings.filter((warning) => warning.includes('of this chain'))).toEqual([]);
   });
 });
+
+it('warns of a version whose last rollout a person rolled back, with their reason', async () => {
+  const { db } = api.database;
+  const same = { binary_name: 'cometbft', target_version: 'v2.0.0' };
+  const warned = async () => (await plan()).warnings.filter((warning) => warning.includes('rolled back'));
+  const id = await insertRollout(db, { ...same, status: 'rolled_back', started_at: new Date(1_000) });
+  await db
+    .insertInto('rollout_controls')
+    .values({ rollout_id: id, kind: 'rollback', actor: 'key:ann', reason: 'leaks\nmemory' })
+    .execute();
+  expect(await warned()).toEqual([`v2.0.0 was rolled back in rollout ${id}. The reason was: leaks\\nmemory`]);
+
+  await insertRollout(db, { ...same, status: 'completed', started_at: new Date(2_000) });
+  expect(await warned()).toEqual([]);
+});
