@@ -9,7 +9,7 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, wasAccepted } from '../incidents/lasting-incidents.ts';
 import type { NewIncident } from '../incidents/open-incident.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
-import { forgetSigning } from '../nodes/node-readings.ts';
+import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
 
 const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
@@ -41,7 +41,10 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
       const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
       const findings: Finding[] = [];
       for (const suspect of await loadSuspects(db, now)) {
-        findings.push(...keyLossOf(suspect));
+        for (const loss of keyLossOf(suspect)) {
+          if (await wasAccepted(db, loss.incident, new Date(0))) await acceptKeyLoss(db, suspect.nodeId);
+          else findings.push(loss);
+        }
         if (!suspect.isInDoubt) continue;
         const acceptedAfter = suspect.signedAt ?? new Date(0);
         const finding = { ...findingOf(suspect, recovering), acceptedAfter };
@@ -72,8 +75,7 @@ async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
 function keyLossOf({ nodeId, node, signing: { keyLoss, signedAs }, inMaintenance, isInDoubt }: Suspect): Finding[] {
   if (!keyLoss || !signedAs || signedAs.count >= keyLoss.before) return [];
   const lost = keyLoss.before - signedAs.count;
-  const cause = `${lost} of its ${keyLoss.before} keys ${lost === 1 ? 'is' : 'are'} no longer loaded`;
-  const why = reason('validator_not_signing', { node, cause });
+  const why = reason('validator_keys_lost', { node, lost, before: keyLoss.before });
   const advice =
     "Its other keys still sign. Read the validator client's log. If you removed keys on purpose, resolve this incident.";
   return [
@@ -81,7 +83,6 @@ function keyLossOf({ nodeId, node, signing: { keyLoss, signedAs }, inMaintenance
       incident: incidentOf('validator_not_signing', nodeId, why, advice, `${nodeId}:${keyLoss.turn}:${lost}`),
       lastsMs: KEYS_LOADING_MS,
       isExcused: inMaintenance || isInDoubt,
-      acceptedAfter: new Date(0),
     },
   ];
 }

@@ -127,7 +127,7 @@ it('a validator that loses some keys has an incident until they return or the lo
   await node.report(withKeys(2));
   expect(await node.incidents(20)).toEqual([]);
   expect(await node.incidents(130)).toMatchObject([
-    { category: 'validator_not_signing', summary: expect.stringContaining('2 of its 4 keys are no longer loaded') },
+    { category: 'validator_not_signing', summary: expect.stringContaining('has lost 2 of its 4 keys.') },
   ]);
   await node.report(withKeys(4));
   expect(await node.incidents(130)).toEqual([]);
@@ -136,8 +136,9 @@ it('a validator that loses some keys has an incident until they return or the lo
   const [{ id }] = await node.incidents(130);
   await resolveIncident(fixture.db, { id, actor: 'key:ann' });
   expect(await node.incidents(130)).toEqual([]);
+  expect((await node.report(withKeys(3))).signing.summary).toBe('Signing.');
   await node.report(withKeys(1));
-  expect(await node.incidents(130)).toMatchObject([{ summary: expect.stringContaining('3 of its 4 keys') }]);
+  expect(await node.incidents(130)).toMatchObject([{ summary: expect.stringContaining('2 of its 3 keys') }]);
 });
 
 it('a validator whose host is gone is not shown as signing', async () => {

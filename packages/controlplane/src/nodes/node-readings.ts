@@ -45,6 +45,11 @@ export async function forgetSigning(db: Db, nodeId: string): Promise<void> {
   await db.updateTable('nodes').set({ signing: null, signed_at: null }).where('id', '=', nodeId).execute();
 }
 
+/** The keys that the validator has now count as its full set from here on. */
+export async function acceptKeyLoss(db: Db, nodeId: string): Promise<void> {
+  await sql`update nodes set signing = signing - 'keyLoss' where id = ${nodeId}`.execute(db);
+}
+
 /**
  * The duties of each node according to its latest heartbeat, by node ID. A duty is unknown if the node has no
  * heartbeat, or if the duty was added to the profile after that heartbeat.

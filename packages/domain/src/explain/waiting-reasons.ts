@@ -371,6 +371,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   crashed_after_check: 'is part of upgrade_regressed',
   fell_behind: 'is part of upgrade_regressed',
   validator_not_signing: 'describes an incident',
+  validator_keys_lost: 'describes an incident',
   signing_unknown: 'describes an incident',
   validator_jailed: 'describes an incident',
   duplicate_key: 'describes an incident',

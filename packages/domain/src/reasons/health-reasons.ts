@@ -68,6 +68,7 @@ export const HEALTH_REASONS = {
   },
   upgrade_regressed: { severity: 'warning', sentence: '{node} went wrong after it passed its health check.{why?}' },
   validator_not_signing: { severity: 'critical', sentence: '{node} is not signing: {cause}.' },
+  validator_keys_lost: { severity: 'critical', sentence: '{node} has lost {lost} of its {before} keys.' },
   signing_unknown: { severity: 'critical', sentence: '{node} may have stopped signing: {cause}.' },
   validator_jailed: { severity: 'critical', sentence: '{node} is {status}.' },
   duplicate_key: { severity: 'critical', sentence: '{nodes} have the same validator key on their disks: {key}.' },

@@ -19,8 +19,7 @@ it('a validator that attests with some of its keys says how many are gone, also 
   expect(after([4, 10], [2, 11], [null, 12], [3, 13])).toBe('Signing: only 3 of its 4 keys are loaded.');
 });
 
-it('the loss is forgotten when the keys return, or after 100 epochs', () => {
+it('the loss is forgotten when the keys return, and never by time alone', () => {
   expect(after([4, 10], [2, 11], [4, 12])).toBe('Signing.');
-  expect(after([4, 10], [2, 11], [2, 110])).toContain('only 2');
-  expect(after([4, 10], [2, 11], [2, 111], [2, 112])).toBe('Signing.');
+  expect(after([4, 10], [2, 11], [2, 100_000], [2, 100_001])).toContain('only 2');
 });

@@ -31,9 +31,9 @@ export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Si
   return { ...known, status, cause: note, signedAs, ...(keyLoss && { keyLoss }) };
 }
 
-/** The remaining keys attest as if nothing had happened. Keys are also removed on purpose, so the loss expires. */
+/** The remaining keys attest as if nothing had happened. The loss lasts until they return or a person accepts it. */
 function keyLossOf({ keys, lastTurn }: SigningFacts, previous: Signing | null): Signing['keyLoss'] {
-  const earlier = previous?.keyLoss && lastTurn - previous.keyLoss.turn < TURNS_KEPT ? previous.keyLoss : undefined;
+  const earlier = previous?.keyLoss;
   if (keys === null) return earlier;
   const loss = earlier ?? { before: previous?.signedAs?.count ?? 0, turn: lastTurn };
   return loss.before > 1 && keys.count < loss.before ? loss : undefined;
