@@ -14,7 +14,7 @@ const STATED: readonly (readonly [paths: string[], before: string])[] = [
   [['packages/*/package.json', 'tools/agent-package/package.json'], '^  "version": "'],
   [['packages/*/package.json', 'package-lock.json'], String.raw`"@hoodcloud/\w+": "`],
   [['packages/agent/src/connection/agent-version.ts', 'packages/cli/src/app/program.ts'], "VERSION = '"],
-  [['deploy/helm/Chart.yaml'], '^(version|appVersion): '],
+  [['deploy/helm/Chart.yaml', 'deploy/helm-agent/Chart.yaml'], '^(version|appVersion): '],
   [['deploy', 'docs', 'tools/images'], 'hoodcloud-(controlplane:|stand-ins:|agent_|controlplane, (newTag|tag): )'],
 ];
 

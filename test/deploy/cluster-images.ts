@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import type { TestImage } from '@hoodcloud/testkit/docker-lab/image-push';
 import { tarArchive } from '@hoodcloud/testkit/docker-lab/tar-archive';
 
 /** Imports an image of the given layers, each a tar archive, into the cluster's containerd. */
@@ -30,7 +31,7 @@ export function importPauseImage(): void {
  * Builds the control plane's image without a Docker daemon, by the instructions of its Dockerfile.
  * @param context the path of each file of the build context, by its name there
  */
-export function importControlPlaneImage(tags: readonly string[], context: Record<string, string>): void {
+export function controlPlaneImage(context: Record<string, string>): TestImage {
   const lines = readFileSync(context.Dockerfile, 'utf8').split('\n');
   const all = (word: string) =>
     lines.filter((line) => line.startsWith(`${word} `)).map((line) => line.slice(word.length + 1));
@@ -40,10 +41,16 @@ export function importControlPlaneImage(tags: readonly string[], context: Record
     const args = ['-cPf', '-', '--transform', `s|^${context[name]}|${target.slice(1)}|`, context[name]];
     return execFileSync('tar', args, { maxBuffer: 2 ** 30 });
   });
-  importImage(tags, [...added, ...copied], {
+  const config = {
     Env: all('ENV'),
     User: all('USER')[0],
     WorkingDir: all('WORKDIR')[0],
     Entrypoint: JSON.parse(all('ENTRYPOINT')[0]),
-  });
+  };
+  return { layers: [...added, ...copied], config };
+}
+
+export function importControlPlaneImage(tags: readonly string[], context: Record<string, string>): void {
+  const { layers, config } = controlPlaneImage(context);
+  importImage(tags, layers, config);
 }

@@ -2,6 +2,7 @@
 # cluster.sh COMMAND...: runs the command beside a one-node Kubernetes with a real kubelet, and then removes the cluster.
 # Both share new namespaces without a route to the outside, so nothing outlives the command.
 # The command gets KUBECONFIG, and CLUSTER_DIR with the logs. It must import the image lab.invalid/pause:1 with ctr.
+# With CLUSTER_SWITCH, the network namespace of a host lab's switch, it joins that lab's network, CLUSTER_NET.0/24.
 set -euo pipefail
 
 if [ $$ != 1 ]; then
@@ -12,7 +13,8 @@ if [ $$ != 1 ]; then
   exit
 fi
 
-address=198.18.18.1
+net=${CLUSTER_NET:-198.18.18}
+address=$net.${CLUSTER_SWITCH:+12}1
 cgroup=${CLUSTER_DIR##*/}
 export KUBECONFIG=$CLUSTER_DIR/kubeconfig KUBECACHEDIR=$CLUSTER_DIR/cache HELM_CACHE_HOME=$CLUSTER_DIR/cache
 unset HTTP_PROXY HTTPS_PROXY http_proxy https_proxy
@@ -35,7 +37,15 @@ isolate() {
   ip link add node0 type bridge
   ip address add $address/25 dev node0
   ip link set node0 up
-  ip route add 198.18.18.224/27 dev node0
+  ip route add $net.224/27 dev node0
+  if [ -n "${CLUSTER_SWITCH:-}" ]; then
+    ip link add uplink type veth peer name cluster netns "$CLUSTER_SWITCH"
+    ip link set uplink master node0 up
+    ip -n "$CLUSTER_SWITCH" link set cluster master br0 up
+    # The lab's hosts take the pods for neighbours.
+    echo 1 >/proc/sys/net/ipv4/conf/node0/proxy_arp
+    echo 0 >/proc/sys/net/ipv4/neigh/node0/proxy_delay
+  fi
   mount --make-rshared /
   for path in /run /var/log /var/lib /usr/libexec; do mount -t tmpfs none $path; done
   # The kubelet insists on these settings, which would apply to the whole machine.
@@ -67,7 +77,7 @@ contexts: [{ name: lab, context: { cluster: lab, user: lab } }]
 END
   start etcd --data-dir /run/etcd
   start kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address $address --cert-dir tls \
-    --token-auth-file tokens.csv --authorization-mode RBAC --service-cluster-ip-range 198.18.18.224/27 \
+    --token-auth-file tokens.csv --authorization-mode RBAC --service-cluster-ip-range $net.224/27 \
     --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
     --service-account-issuer https://lab.invalid --kubelet-preferred-address-types InternalIP
   await kubectl get --raw /readyz
@@ -80,7 +90,7 @@ start_node() {
   mkdir cni
   cat >cni/pods.conflist <<END
 { "cniVersion": "0.4.0", "name": "pods", "plugins": [{ "type": "bridge", "bridge": "pods0", "isDefaultGateway": true,
-  "ipam": { "type": "host-local", "subnet": "198.18.18.128/26" } }] }
+  "ipam": { "type": "host-local", "subnet": "$net.128/26" } }] }
 END
   cat >containerd.toml <<END
 version = 2
@@ -91,6 +101,7 @@ sandbox_image = "lab.invalid/pause:1"
 restrict_oom_score_adj = true
 disable_apparmor = true
 cni = { bin_dir = "/usr/lib/cni", conf_dir = "$PWD/cni" }
+registry = { config_path = "$PWD/registries" }
 END
   cat >kubelet.yaml <<END
 apiVersion: kubelet.config.k8s.io/v1beta1

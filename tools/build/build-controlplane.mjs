@@ -62,6 +62,10 @@ export async function buildControlPlane(arch = process.arch) {
   cpSync(await controlPlaneProgram(arch), unfinished, { recursive: true });
   cpSync(join(ROOT, 'dist/dashboard'), join(unfinished, 'dashboard'), { recursive: true });
   await writeAgentDownloads(join(unfinished, 'agents'));
+  // The agent for a namespace runs from the same image.
+  const agent = ['tools/build/bundle-program.mjs', 'kubernetes-agent', join(unfinished, 'kubernetes-agent.mjs')];
+  const { code, output } = await runCollected(process.execPath, agent);
+  if (code !== 0) return output;
   rmSync(target, { recursive: true, force: true });
   renameSync(unfinished, target);
   return undefined;

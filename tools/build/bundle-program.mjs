@@ -8,10 +8,11 @@ import { withoutInkTools } from './ink-tools.mjs';
 const ENTRIES = {
   cli: 'packages/cli/src/bin/hoodctl.ts',
   agent: 'packages/agent/src/bin/hoodcloud-agent.ts',
+  'kubernetes-agent': 'packages/agent/src/bin/hoodcloud-kubernetes-agent.ts',
   demo: 'tools/demo/demo.ts',
 };
 
-// Usage: node tools/build/bundle-program.mjs cli|agent|demo|SOURCE FILE
+// Usage: node tools/build/bundle-program.mjs cli|agent|kubernetes-agent|demo|SOURCE FILE
 const [name, file] = process.argv.slice(2);
 await build({
   entryPoints: [name in ENTRIES ? join(ROOT, ENTRIES[name]) : resolve(name)],

@@ -23,7 +23,7 @@ export class SdkChain {
   readonly nodes: readonly FleetNode[];
   readonly network: SdkNetwork;
 
-  private constructor(nodes: readonly FleetNode[], network: SdkNetwork) {
+  constructor(nodes: readonly FleetNode[], network: SdkNetwork) {
     this.nodes = nodes;
     this.network = network;
   }

@@ -49,7 +49,7 @@ export interface HostParts {
   /** The `host` label to ask for; empty for none. */
   readonly label: string;
   readonly shared: SharedByAdapters;
-  readonly watch: HostWatch;
+  readonly watch: Pick<HostWatch, 'textsFor'>;
   /** Of the agent's own binary; empty if it runs as a script. */
   readonly agentChecksum: string;
   /** The `state_dir` of the node that reports an upgrade of the agent itself. */
@@ -85,7 +85,7 @@ export async function openNode(config: AgentConfig, host: HostParts, log: Logger
   try {
     if (config.observe) await requireNothingUnderWay(config);
     const components = await prepareComponents(config, { ...host.shared, gateway: gatewayFiles(config) }, log);
-    return (signal) => serve({ config, credential, components }, host, log, signal).finally(() => lock.close());
+    return (signal) => serveNode({ config, credential, components }, host, log, signal).finally(() => lock.close());
   } catch (error) {
     lock.close();
     throw error;
@@ -134,7 +134,8 @@ interface PreparedNode {
   readonly components: Awaited<ReturnType<typeof prepareComponents>>;
 }
 
-async function serve(node: PreparedNode, host: HostParts, log: Logger, signal: AbortSignal): Promise<void> {
+/** Serves a node whose components are ready, as `ReadyNode` does. */
+export async function serveNode(node: PreparedNode, host: HostParts, log: Logger, signal: AbortSignal): Promise<void> {
   const { config, credential, components } = node;
   const { shared, restartGate: gate } = host;
   const store = await AttemptStore.open(config.state_dir, logQuarantine(log));

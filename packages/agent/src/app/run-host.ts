@@ -23,15 +23,16 @@ const RETRY_MS = 5_000;
  */
 export async function runAgent(config: AgentConfig, log: Logger, signal: AbortSignal): Promise<void> {
   const nodes = nodesOf(config);
+  const watch = new HostWatch(config, log);
   const host: HostParts = {
     label: hostLabel(config),
     shared: sharedByAdapters(),
     agentChecksum: isSea() ? await hashFile('/proc/self/exe') : '',
     upgradingNodeDir: ({ nodeDir }) => upgradingNode(config, nodeDir).state_dir,
     restartGate: isSea() ? new RestartGate(new Handovers(config.state_dir)) : null,
-    watch: new HostWatch(config, log),
+    watch,
   };
-  host.watch.start(signal);
+  watch.start(signal);
   const [only] = nodes;
   if (only !== undefined && nodes.length === 1) return (await openNode(only, host, log))(signal);
   // Each node has its own lock too, but a local rollback may hold that one, so it is waited for.

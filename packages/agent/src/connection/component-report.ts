@@ -22,6 +22,7 @@ const RUNTIME_TYPES: Readonly<Record<RuntimeAdapter['runtimeType'], RuntimeType>
   systemd: RuntimeType.SYSTEMD,
   docker: RuntimeType.DOCKER,
   process: RuntimeType.PROCESS,
+  kubernetes: RuntimeType.KUBERNETES,
 };
 
 const RUNTIME_HEALTHS = {

@@ -21,7 +21,8 @@ Examples:
   $ hoodctl join-command --observe                        read-only: nothing can be changed on the host
   $ hoodctl join-command --uses 20 --label zone=eu-1
   $ hoodctl join-command --reusable --expires 24h --require-approval
-  $ hoodctl join-command --reusable --ansible >hoodcloud.yml`;
+  $ hoodctl join-command --reusable --ansible >hoodcloud.yml
+  $ hoodctl join-command --helm >agent-values.yaml        any number of pods, within an hour`;
 
 interface JoinFlags {
   readonly uses?: number;
@@ -32,6 +33,7 @@ interface JoinFlags {
   readonly observe?: boolean;
   readonly address?: string;
   readonly ansible?: boolean;
+  readonly helm?: boolean;
 }
 
 /** `hoodctl join-command` and `hoodctl token …` */
@@ -47,6 +49,7 @@ export function addJoinCommands(program: Command, act: Act): void {
     .option('--observe', 'join read-only: the agent refuses every change')
     .option('--address <host:port>', 'where hosts reach the gateway; the host must be named in its certificate')
     .option('--ansible', 'print variables for the Ansible role instead')
+    .addOption(new Option('--helm', 'print values for the chart of the Kubernetes agent instead').conflicts('ansible'))
     .addHelpText('after', AFTER)
     .action(act<JoinFlags>(joinCommand));
   const token = program.command('token').description('list and revoke the tokens of join-command');
@@ -60,7 +63,7 @@ export function addJoinCommands(program: Command, act: Act): void {
 
 async function joinCommand(io: CommandIo, _: readonly string[], flags: JoinFlags): Promise<void> {
   const request: CreateEnrollmentTokenInput = {
-    max_uses: flags.reusable ? null : (flags.uses ?? 1),
+    max_uses: flags.reusable ? null : (flags.uses ?? (flags.helm ? null : 1)), // each pod joins by itself
     requires_approval: flags.requireApproval === true,
     ...(flags.expires !== undefined && { expires_in_seconds: Math.round(flags.expires / 1000) }),
     ...(flags.label && { labels: flags.label }),
@@ -69,7 +72,10 @@ async function joinCommand(io: CommandIo, _: readonly string[], flags: JoinFlags
   const created = await io.api.post<CreatedEnrollmentToken>(PATHS.enrollmentTokens, request);
   const observe = flags.observe === true;
   const answer = { ...created, command: observe ? `${created.command} --observe` : created.command };
-  io.answerVerbatim(answer, (shown) => (flags.ansible ? ansibleVariables(shown, observe) : `${shown.command}\n`));
+  io.answerVerbatim(answer, (shown) => {
+    if (flags.helm) return helmValues(shown, observe);
+    return flags.ansible ? ansibleVariables(shown, observe) : `${shown.command}\n`;
+  });
   const hosts = created.max_uses === 1 ? 'one host' : `${created.max_uses ?? 'any number of'} hosts`;
   io.remark(
     io.localTimes(
@@ -79,9 +85,16 @@ async function joinCommand(io: CommandIo, _: readonly string[], flags: JoinFlags
 }
 
 function ansibleVariables({ address, fingerprint, token }: CreatedEnrollmentToken, observe: boolean): string {
-  const variables = { gateway: address, fingerprint: fingerprint ?? 'public', token, observe };
-  return Object.entries(variables)
-    .map(([name, value]) => `hoodcloud_${name}: ${JSON.stringify(value)}\n`)
+  return yamlLines('hoodcloud_', { gateway: address, fingerprint: fingerprint ?? 'public', token, observe });
+}
+
+function helmValues({ address, fingerprint, token }: CreatedEnrollmentToken, observe: boolean): string {
+  return yamlLines('', { gateway: address, fingerprint: fingerprint ?? '', token, observe });
+}
+
+function yamlLines(prefix: string, values: object): string {
+  return Object.entries(values)
+    .map(([name, value]) => `${prefix}${name}: ${JSON.stringify(value)}\n`)
     .join('');
 }
 

@@ -15,8 +15,10 @@ export const chainRuntimeSchema = z.strictObject({
   runtime: z
     .strictObject({
       type: z
-        .enum(['systemd', 'docker', 'process'])
-        .describe("What manages a node: a systemd unit, a Docker container or the agent's process supervisor."),
+        .enum(['systemd', 'docker', 'process', 'kubernetes'])
+        .describe(
+          "What manages a node: a systemd unit, a Docker container, the agent's process supervisor or a StatefulSet.",
+        ),
     })
     .optional()
     .describe('The only runtime whose nodes are upgraded. Omit it if the nodes have different ones.'),

@@ -48,7 +48,7 @@ export const chainSchema = z
       )
       .describe('The components that the chain profile lists.'),
     runtime_type: z
-      .enum(['systemd', 'docker', 'process'])
+      .enum(['systemd', 'docker', 'process', 'kubernetes'])
       .nullable()
       .describe("What manages the chain's nodes; null if the chain has no `runtime.yaml`."),
     two_person_approval: z

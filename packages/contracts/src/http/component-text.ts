@@ -7,9 +7,9 @@ import type { NodeComponentView, NodeDetail, NodeView } from './nodes.ts';
 const UNCHECKED = 'it cannot be checked: ';
 const NOT_CHECKED = 'not checked';
 
-export function processText({ active, crashed, main_pid }: NodeComponentView): string {
+export function processText({ active, crashed, main_pid, runtime_type }: NodeComponentView): string {
   if (!active) return crashed ? 'crashed' : 'stopped';
-  return main_pid === null ? 'running' : `running (pid ${main_pid})`;
+  return main_pid === null || runtime_type === 'kubernetes' ? 'running' : `running (pid ${main_pid})`;
 }
 
 /** The newest checkpoint of the component's chain data; undefined if it has none. */

@@ -61,10 +61,16 @@ export type UpdateNodeRequest = z.infer<typeof updateNodeSchema>;
 
 export const nodeComponentSchema = z.object({
   binary_name: z.string().describe('The component, by its name in the chain profile.'),
-  runtime_type: z.enum(['systemd', 'docker', 'process']).describe('What manages the component on its host.'),
+  runtime_type: z
+    .enum(['systemd', 'docker', 'process', 'kubernetes'])
+    .describe('What manages the component on its host.'),
   artifact_kind: artifactKindField,
   active: z.boolean().describe('Whether the runtime reports the service as running.'),
-  main_pid: z.number().int().nullable().describe('The ID of its main process; null if it has none.'),
+  main_pid: z
+    .number()
+    .int()
+    .nullable()
+    .describe('The ID of its main process, or in a pod a number that identifies the container; null if it has none.'),
   restarts: z.number().int().describe('How many restarts the runtime has counted.'),
   running_checksum: z
     .string()

@@ -409,7 +409,7 @@ create table node_components (
   constraint node_components_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_components_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_components_artifact_kind_check CHECK (((artifact_kind)::text = ANY ((ARRAY['file'::character varying, 'image'::character varying])::text[]))),
-  constraint node_components_runtime_type_check CHECK (((runtime_type)::text = ANY ((ARRAY['systemd'::character varying, 'docker'::character varying, 'process'::character varying])::text[])))
+  constraint node_components_runtime_type_check CHECK (((runtime_type)::text = ANY ((ARRAY['systemd'::character varying, 'docker'::character varying, 'process'::character varying, 'kubernetes'::character varying])::text[])))
 );
 CREATE INDEX node_components_with_halt_notice ON public.node_components USING btree (node_id) WHERE (halt_height IS NOT NULL);
 

@@ -11,11 +11,12 @@ const MAX_INT4 = 2_147_483_647;
 const MAX_LOCAL_KEYS = 100_000;
 
 /** The stored name of each runtime; null marks a value that is not valid for a component. */
-export const RUNTIME_NAMES: Readonly<Record<RuntimeType, 'systemd' | 'docker' | 'process' | null>> = {
+export const RUNTIME_NAMES: Readonly<Record<RuntimeType, 'systemd' | 'docker' | 'process' | 'kubernetes' | null>> = {
   [RuntimeType.UNSPECIFIED]: null,
   [RuntimeType.SYSTEMD]: 'systemd',
   [RuntimeType.DOCKER]: 'docker',
   [RuntimeType.PROCESS]: 'process',
+  [RuntimeType.KUBERNETES]: 'kubernetes',
 };
 
 /** How many restart times are kept; enough to recognize a crash loop. */

@@ -64,6 +64,11 @@ export class HostLab {
     return `${this.#settings.LAB_BR}-${host.name}`;
   }
 
+  /** The network namespace whose bridge `br0` connects the hosts. */
+  get switchNamespace(): string {
+    return `${this.#settings.LAB_BR}-sw`;
+  }
+
   /** The hosts that were brought up and not taken down, in the order of their start. */
   get hosts(): readonly Host[] {
     return [...this.#hosts.values()];

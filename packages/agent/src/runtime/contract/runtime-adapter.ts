@@ -4,7 +4,7 @@ import type { HookRunner } from './hook-contract.ts';
 import type { DefinitionChange, ServiceDefinition } from './service-definition.ts';
 
 /**
- * How one runtime (systemd, Docker or plain processes) performs the actions (spec "RuntimeAdapter Interface").
+ * How one runtime (systemd, Docker, Kubernetes or plain processes) performs the actions (spec "RuntimeAdapter Interface").
  *
  * The conformance suite checks that every method of every adapter is:
  * - Idempotent: it reaches the same state when repeated, also after a crash in the middle.
@@ -14,7 +14,7 @@ import type { DefinitionChange, ServiceDefinition } from './service-definition.t
  * - Cancelable: it stops early when `signal` aborts, in a state that its action's undo can handle.
  */
 export interface RuntimeAdapter {
-  readonly runtimeType: 'systemd' | 'docker' | 'process';
+  readonly runtimeType: 'systemd' | 'docker' | 'process' | 'kubernetes';
   readonly artifactKind: 'file' | 'image';
   /** Runs hooks the way this runtime runs the node. */
   readonly hooks: HookRunner;
@@ -187,6 +187,8 @@ export interface RuntimeStatus {
   readonly held: boolean;
   /** Clock ticks since boot, /proc/<pid>/stat field 22. With the pid, it identifies a process uniquely. */
   readonly mainPidStartedAt: number | null;
+  /** For a process on another machine, whose pid and ticks only identify it: milliseconds since the epoch. */
+  readonly startedAtMs?: number;
   readonly restarts: number;
   /** `sha256:<hex>` of /proc/<pid>/exe of a process of the service, or the image digest; null when nothing runs. */
   readonly runningChecksum: string | null;
@@ -216,6 +218,8 @@ export interface LockWait {
   readonly longestMs: number;
   /** Called after each failed try. It may throw to end the wait. */
   readonly onWait: (note: string) => void;
+  /** What the coming stop is for; absent in an undo. */
+  readonly beforeStop?: { readonly artifact: WantedArtifact; readonly atFork: boolean };
 }
 
 export interface StartOptions {

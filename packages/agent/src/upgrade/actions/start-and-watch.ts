@@ -54,7 +54,7 @@ async function watchNode(start: Start, wanted: string | null, starting: Promise<
   for (;;) {
     if (!(await Promise.race([started, sleep(2 * POLL_MS, false)]))) {
       // A container's main process is its node. If a status fails now, the start reports what is wrong.
-      const early = runtime.runtimeType === 'docker' ? null : await runtime.status().catch(() => null);
+      const early = runtime.artifactKind === 'image' ? null : await runtime.status().catch(() => null);
       if (early?.state === 'running') await upMs(early).catch(() => 0);
       continue;
     }

@@ -55,7 +55,7 @@ export function withInstallReady(
         runtime.refreshBackup?.(knownArtifact(params), backupDir, signal),
       );
     }
-    const hasWaited = await lockInstaller(params, LOCK_WAIT_MS, due);
+    const hasWaited = await lockInstaller(params, LOCK_WAIT_MS, { due });
     // The gap between duties that was found before the wait may be over.
     for (const duty of hasWaited ? duties : []) {
       if (!(await duty.isAlreadyDone(params)))
@@ -74,18 +74,18 @@ export function withInstallReady(
 
 /** @returns whether it had to wait */
 export async function lockInstaller(
-  { runtime, backupDir, onProgress }: ActionParams,
+  { runtime, backupDir, onProgress, artifact, atFork = false }: ActionParams,
   longestMs: number,
-  due?: AbortSignal,
+  stop?: { readonly due: AbortSignal | undefined },
 ): Promise<boolean> {
-  let hasWaited = false;
+  let reported: string | null = null;
   const onWait = (note: string): void => {
-    due?.throwIfAborted();
-    if (!hasWaited) onProgress(0, note);
-    hasWaited = true;
+    stop?.due?.throwIfAborted();
+    if (note !== reported) onProgress(0, note);
+    reported = note;
   };
-  await runtime.lockInstaller?.(backupDir, { longestMs, onWait });
-  return hasWaited;
+  await runtime.lockInstaller?.(backupDir, { longestMs, onWait, ...(stop && { beforeStop: { artifact, atFork } }) });
+  return reported !== null;
 }
 
 async function isStopUnderWay({ inDoubt, runtime }: ActionParams): Promise<boolean> {

@@ -55,6 +55,7 @@ async function isCrashing(status: RuntimeStatus, stableMs: number): Promise<bool
   if (crashed || state === 'waiting_restart') return true;
   if (restarts === 0 || !status.wantedRunning) return false;
   if (nodeProcess === null || pid === null || startedAt === null) return true;
+  if (status.startedAtMs !== undefined) return Date.now() - status.startedAtMs < stableMs;
   return (await ageMs(nodeProcess ?? { pid, startedAt })) < stableMs;
 }
 

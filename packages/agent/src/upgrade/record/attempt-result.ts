@@ -102,7 +102,7 @@ async function downtimeMs(
   const { mainPid: pid = null, mainPidStartedAt: startedAt = null } = status ?? {};
   if (stop === undefined || pid === null || startedAt === null) return 0;
   if (pid === before.mainPid && startedAt === before.mainPidStartedAt) return 0;
-  return asUint32(now - (await ageMs({ pid, startedAt })) - stop.startedAtMs);
+  return asUint32((status?.startedAtMs ?? now - (await ageMs({ pid, startedAt }))) - stop.startedAtMs);
 }
 
 /** Clamps to the wire format's range, because the host's clock may be changed during an upgrade. */

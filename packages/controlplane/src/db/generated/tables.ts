@@ -286,7 +286,7 @@ export interface LogQueriesTable {
 export interface NodeComponentsTable {
   node_id: string;
   binary_name: string;
-  runtime_type: 'systemd' | 'docker' | 'process';
+  runtime_type: 'systemd' | 'docker' | 'process' | 'kubernetes';
   artifact_kind: 'file' | 'image';
   active: boolean;
   main_pid: number | null;

@@ -3492,6 +3492,13 @@ export enum RuntimeType {
    * @generated from enum value: RUNTIME_TYPE_PROCESS = 3;
    */
   PROCESS = 3,
+
+  /**
+   * A container of a StatefulSet's pod. Its `main_pid` identifies the container, and is not a process ID.
+   *
+   * @generated from enum value: RUNTIME_TYPE_KUBERNETES = 4;
+   */
+  KUBERNETES = 4,
 }
 
 /**
