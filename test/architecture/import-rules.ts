@@ -116,11 +116,11 @@ const embeddedStores: ImportRule = {
   },
 };
 
-const ADAPTER = /^packages\/agent\/src\/runtime\/(?:systemd|process|docker)\//;
+const ADAPTER = /^packages\/agent\/src\/runtime\/(?:systemd|process|docker|kubernetes)\//;
 
 /** The folders that assemble the agent, read the runtime-specific fields of agent.yaml, or inspect the host itself. */
 const WIRING =
-  /^packages\/agent\/src\/(?:app|bin|components|config|discovery|host-changes|self-upgrade|local-cli\/doctor)\//;
+  /^packages\/agent\/src\/(?:app|bin|components|config|discovery|host-changes|namespace|self-upgrade|local-cli\/doctor)\//;
 
 const adaptersApart: ImportRule = {
   name: 'only the wiring imports adapters',

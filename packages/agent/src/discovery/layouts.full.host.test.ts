@@ -8,7 +8,7 @@ import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { withoutTag } from '../runtime/docker/api/image-reference.ts';
+import { withoutTag } from '../runtime/artifacts/image-reference.ts';
 import { copyAgentTo, discoverOn, statusWith } from '../testing/discovery-on-host.ts';
 import { summaryOf } from '../testing/discovery-summary.ts';
 

@@ -14,7 +14,7 @@ import { unusedName } from '../discovery/rules/describe-node.ts';
 import { componentName } from '../discovery/rules/part.ts';
 import { clientsOfImage, matchAs, matchesAmong } from '../discovery/rules/recognize.ts';
 import { AgentError } from '../errors/agent-error.ts';
-import { withoutTag } from '../runtime/docker/api/image-reference.ts';
+import { withoutTag } from '../runtime/artifacts/image-reference.ts';
 
 /** Of the label and the annotations by which a StatefulSet speaks to the agent. */
 export const PREFIX = 'hoodcloud.io/';

@@ -1,6 +1,6 @@
 import type { Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { NOT_NODES, RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
-import { withoutTag } from '../../runtime/docker/api/image-reference.ts';
+import { withoutTag } from '../../runtime/artifacts/image-reference.ts';
 import { commandWords, leadingCommands } from '../commands/arguments.ts';
 import { isLauncher, isSupervisor } from '../commands/follow-command.ts';
 import { type Invocation, invocationOf, namesOf } from '../commands/invocation.ts';

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { withoutTag } from '../../runtime/docker/api/image-reference.ts';
+import { withoutTag } from '../../runtime/artifacts/image-reference.ts';
 import { readablePath } from '../facts/host-facts.ts';
 import type { ClientSettings } from './client-settings.ts';
 import type { Endpoints } from './endpoints.ts';

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readJsonIfIntact, writeStateJson } from '../../host/record-file.ts';
+import { requirePinned } from '../artifacts/image-reference.ts';
 import { removeBackupManifest, writeBackupManifest } from '../backup/backup-manifest.ts';
 import type { HookRunner } from '../contract/hook-contract.ts';
 import {
@@ -14,7 +15,6 @@ import {
   type WantedArtifact,
 } from '../contract/runtime-adapter.ts';
 import type { DefinedArtifact, ServiceDefinition } from '../contract/service-definition.ts';
-import { requirePinned } from '../docker/api/image-reference.ts';
 import { ImagePulls } from './image-pulls.ts';
 import { type PodParts, requirePod } from './pod-parts.ts';
 import type { PodImage } from './pod-record.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { V1Container, V1ContainerStatus, V1Pod, V1PodSpec } from '@kubernetes/client-node';
+import { parsePinned } from '../artifacts/image-reference.ts';
 import type { RuntimeStatus } from '../contract/runtime-adapter.ts';
-import { parsePinned } from '../docker/api/image-reference.ts';
 import type { PodImage, PodRecord } from './pod-record.ts';
 
 /** Keeps an evicted pod's name taken, so that its StatefulSet creates no other until the agent's start. */

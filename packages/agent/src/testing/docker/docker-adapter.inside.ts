@@ -8,9 +8,9 @@ import { serviceImage } from '@hoodcloud/testkit/docker-lab/service-image';
 import { REGISTRY_ACCOUNT, type TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FileHashes } from '../../host/file-hash.ts';
+import { parsePinned } from '../../runtime/artifacts/image-reference.ts';
 import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import { DockerApi } from '../../runtime/docker/api/docker-api.ts';
-import { parsePinned } from '../../runtime/docker/api/image-reference.ts';
 import { DockerAdapter } from '../../runtime/docker/docker-adapter.ts';
 import {
   containersOf,

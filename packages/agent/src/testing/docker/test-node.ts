@@ -4,8 +4,8 @@ import type { ImageConfig } from '@hoodcloud/testkit/docker-lab/image-push';
 import { serviceImage } from '@hoodcloud/testkit/docker-lab/service-image';
 import { tarArchive } from '@hoodcloud/testkit/docker-lab/tar-archive';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
+import { parsePinned } from '../../runtime/artifacts/image-reference.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import { parsePinned } from '../../runtime/docker/api/image-reference.ts';
 import { sh, TestAgent } from './test-agent.ts';
 import { docker } from './test-container.ts';
 

@@ -1,8 +1,8 @@
 import type Docker from 'dockerode';
+import { withoutTag } from '../../artifacts/image-reference.ts';
 import { ApiVersion } from './api-version.ts';
 import type { ContainerInspect, ImageInspect } from './container-inspect.ts';
 import { dockerError, nullOnStatus } from './docker-error.ts';
-import { withoutTag } from './image-reference.ts';
 
 export const DEFAULT_SOCKET = '/var/run/docker.sock';
 

@@ -2,10 +2,10 @@ import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import { AgentError } from '../../../errors/agent-error.ts';
 import { pause } from '../../../host/timers.ts';
+import { type PinnedImage, pinnedReference } from '../../artifacts/image-reference.ts';
 import { type AcquireOptions, RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DockerApi } from '../api/docker-api.ts';
 import { DockerError, saidBy } from '../api/docker-error.ts';
-import { type PinnedImage, pinnedReference } from '../api/image-reference.ts';
 import type { RegistryCredentials } from './registry-credentials.ts';
 
 /** Milliseconds. */

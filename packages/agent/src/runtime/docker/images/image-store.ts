@@ -1,12 +1,18 @@
 import { join } from 'node:path';
 import {
+  parsePinned,
+  pinnedReference,
+  registryOf,
+  requirePinned,
+  withoutTag,
+} from '../../artifacts/image-reference.ts';
+import {
   type AcquireOptions,
   type ArtifactHandle,
   RuntimeError,
   type WantedArtifact,
 } from '../../contract/runtime-adapter.ts';
 import type { ContainerView, ImageView, ManagedContainer } from '../api/docker-api.ts';
-import { parsePinned, pinnedReference, registryOf, requirePinned, withoutTag } from '../api/image-reference.ts';
 import { readableBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
 import { DEFAULT_PULL_BACKOFF, type PullBackoff, pullImage } from './image-pull.ts';

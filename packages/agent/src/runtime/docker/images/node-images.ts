@@ -1,4 +1,5 @@
 import { AgentError } from '../../../errors/agent-error.ts';
+import { parsePinned, requirePinned } from '../../artifacts/image-reference.ts';
 import {
   type AcquireOptions,
   type ArtifactHandle,
@@ -6,7 +7,6 @@ import {
   type WantedArtifact,
 } from '../../contract/runtime-adapter.ts';
 import type { ContainerView, ManagedContainer } from '../api/docker-api.ts';
-import { parsePinned, requirePinned } from '../api/image-reference.ts';
 import { type KeptBackup, readableBackup } from '../backup/container-backup.ts';
 import { loadImage } from '../backup/saved-image.ts';
 import { imageName, type SourceSettings, sourcesOf } from '../sources/container-sources.ts';

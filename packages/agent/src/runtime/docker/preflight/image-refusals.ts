@@ -1,9 +1,9 @@
+import { parsePinned } from '../../artifacts/image-reference.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import { withoutLaunchers } from '../api/command-line.ts';
 import { ContainerFiles } from '../api/container-files.ts';
 import { nameOf } from '../api/container-inspect.ts';
 import type { ContainerView, DockerApi, ImageView } from '../api/docker-api.ts';
-import { parsePinned } from '../api/image-reference.ts';
 import { looksLikeWrapper, namedFiles, replacedEntrypoint, uidOf } from './image-change.ts';
 
 /** A container and its image. */

@@ -1,5 +1,5 @@
+import { isSameRepository, parsePinned, withoutTag } from '../../artifacts/image-reference.ts';
 import type { ContainerInspect } from '../api/container-inspect.ts';
-import { isSameRepository, parsePinned, withoutTag } from '../api/image-reference.ts';
 import { type ComposeMode, ComposeProject } from './compose/compose-project.ts';
 import { type BuildSettings, composeRecipe, configuredRecipe } from './wrapper/build-recipe.ts';
 import { type Wrapper, wrapperOf } from './wrapper/wrapper.ts';

@@ -1,9 +1,9 @@
 import { AgentError } from '../../../errors/agent-error.ts';
+import { parsePinned, withoutTag } from '../../artifacts/image-reference.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DefinedArtifact } from '../../contract/service-definition.ts';
 import { wordsOf } from '../api/command-line.ts';
 import type { ContainerView, DockerApi, ManagedContainer } from '../api/docker-api.ts';
-import { parsePinned, withoutTag } from '../api/image-reference.ts';
 import { containerArgs } from '../clone/container-args.ts';
 import { setComposeCommand } from './compose/compose-command.ts';
 import { composeImage, setComposeImage, type TaggedImage } from './compose/compose-image.ts';

@@ -1,4 +1,4 @@
-import { isSameRepository, type PinnedImage, withoutTag } from '../../api/image-reference.ts';
+import { isSameRepository, type PinnedImage, withoutTag } from '../../../artifacts/image-reference.ts';
 import { type ComposeProject, scalarOf } from './compose-project.ts';
 import { expand, solveLastVariable } from './interpolation.ts';
 

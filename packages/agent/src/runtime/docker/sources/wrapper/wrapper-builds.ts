@@ -2,9 +2,9 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readJson, writeJson } from '../../../../host/record-file.ts';
 import { lastWords, runCommand } from '../../../../host/run-command.ts';
+import { type PinnedImage, pinnedReference } from '../../../artifacts/image-reference.ts';
 import { RuntimeError } from '../../../contract/runtime-adapter.ts';
 import type { ImageView, ManagedContainer } from '../../api/docker-api.ts';
-import { type PinnedImage, pinnedReference } from '../../api/image-reference.ts';
 import { dockerfileOn, type Wrapper } from './wrapper.ts';
 
 const KEPT_BUILDS = 100;

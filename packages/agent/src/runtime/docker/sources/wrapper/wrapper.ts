@@ -1,8 +1,8 @@
 import type { FileChange } from '../../../../config-edits/change-journal.ts';
 import { type Range, replaceRange } from '../../../../config-edits/formats/text-ranges.ts';
 import { readBytesIfThere } from '../../../../host/read-if-there.ts';
+import { isSameRepository, withoutTag } from '../../../artifacts/image-reference.ts';
 import { RuntimeError } from '../../../contract/runtime-adapter.ts';
-import { isSameRepository, withoutTag } from '../../api/image-reference.ts';
 import { referencesOf, setThroughVariable, type TaggedImage } from '../compose/compose-image.ts';
 import { expand, expansionLimit, solveLastVariable, timesUsed, type Variables } from '../compose/interpolation.ts';
 import { type BuildRecipe, setBuildArg, writtenArgs } from './build-recipe.ts';

@@ -1,4 +1,4 @@
-import { RuntimeError } from '../../contract/runtime-adapter.ts';
+import { RuntimeError } from '../contract/runtime-adapter.ts';
 
 /** A parsed `registry/repository@sha256:…`. */
 export interface PinnedImage {
