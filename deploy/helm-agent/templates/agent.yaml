@@ -37,7 +37,7 @@ spec:
       containers:
         - name: agent
           image: "{{ $image }}{{ with .Values.image.digest }}@{{ . }}{{ else }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ end }}"
-          command: [/usr/bin/node, /opt/hoodcloud/kubernetes-agent.mjs]
+          command: [/usr/bin/node, --no-deprecation, /opt/hoodcloud/kubernetes-agent.mjs]
           args:
             - --namespace={{ .Release.Namespace }}
             - "--gateway={{ required "gateway is required: pass the output of `hoodctl join-command --helm` with --values" .Values.gateway }}"
