@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@hoodcloud/testkit/until';
 import { LonePod, POD } from '../e2e/kubernetes/lone-pod.ts';
 import { MixedLab } from '../e2e/kubernetes/mixed-lab.ts';
 import { OwnStores } from '../e2e/stack/stores.ts';
@@ -29,7 +30,7 @@ async function untilClosed(host: string): Promise<number> {
 async function downtimeOf(restart: () => Promise<unknown>): Promise<number> {
   const { api } = lab.cluster;
   const [closedAt] = await Promise.all([untilClosed((await api.pod(POD)).status.podIP), restart()]);
-  const [, day, time] = await lab.until('the node to serve', async () =>
+  const [, day, time] = await until('the node to serve', async () =>
     /\[([\d-]+)\|([\d:.]+)\] serve /.exec((await api.log(POD, 'node', 100_000, false)).join('\n')),
   );
   return Date.parse(`${day}T${time}Z`) - closedAt;

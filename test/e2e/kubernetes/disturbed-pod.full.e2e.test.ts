@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HOLD_FINALIZER, PARKED_IMAGE } from '@hoodcloud/agent/runtime/kubernetes/pod-status';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '@hoodcloud/testkit/until';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { sharedStores } from '../stack/stores.ts';
 import { type ImageRelease, LonePod, POD, SET } from './lone-pod.ts';
 import { AGENT_POD, MixedLab } from './mixed-lab.ts';
@@ -11,6 +12,9 @@ const OUTAGE_MS = 20_000;
 
 describe.skipIf(!hostsAvailable())('a node in a pod', () => {
   const lab = new MixedLab();
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') console.log(await lab.evidence());
+  }, 120_000);
   let node: LonePod;
 
   beforeAll(async () => {
@@ -31,7 +35,7 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
     expect(['completed', 'rolled_back'], error_message ?? '').toContain(status);
     await lab.untilHealthy({ [POD]: status === 'completed' ? release.version : before });
     expect((await pod())?.metadata?.finalizers ?? []).not.toContain(HOLD_FINALIZER);
-    await lab.until('the pull pod to go', async () => !(await lab.cluster.kubectl('get pods')).includes('-pull-'));
+    await until('the pull pod to go', async () => !(await lab.cluster.kubectl('get pods')).includes('-pull-'));
     if (rollout.status === 'paused') await lab.plane.hoodctl.does('rollout', 'cancel', rollout.id, '--reason', 'seen');
     return status;
   }
@@ -55,12 +59,12 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
       const isBad = phase === 'the undo';
       const [release, { binary_version: before }] = [await node.release({ isBad }), await running()];
       await node.upgrade(release, phase === 'the health check' ? '15s' : '3s');
-      await lab.until(phase, () => PHASES[phase](release));
+      await until(phase, () => PHASES[phase](release));
       await strike();
       const status = await outcome(release, before);
       console.log(`${fault} during ${phase}: ${status} ${(await row()).error_message ?? ''}`);
       if (isBad) expect(status).toBe('rolled_back');
-      await lab.until(
+      await until(
         'the template to agree',
         async () => (await node.template()).includes(release.digest) === (status === 'completed'),
       );
@@ -91,7 +95,7 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
 
     /** The image that the waiting node asks for. */
     const advice = () =>
-      lab.until('advice for Git', async () => /in Git, set \\"image: (\S+)\\"/.exec(JSON.stringify(await row()))?.[1]);
+      until('advice for Git', async () => /in Git, set \\"image: (\S+)\\"/.exec(JSON.stringify(await row()))?.[1]);
 
     it('is left running while the rollout says what to commit, and is upgraded after the commit', async () => {
       const [release, before, { binary_version }] = [await node.release(), await pod(), await running()];
@@ -110,15 +114,13 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
       inGit = await advice();
       expect(await outcome(release, binary_version)).toBe('rolled_back');
       expect((await row()).error_message).toContain(`revert the image of the StatefulSet ${SET} in Git`);
-      await lab.until('the node to show it', async () =>
-        (await running()).host_changes.join().includes(release.digest),
-      );
+      await until('the node to show it', async () => (await running()).host_changes.join().includes(release.digest));
       expect(resets).toBe(1);
     });
 
     it('is reported as down when Kubernetes recreates it with that image', async () => {
       await lab.cluster.kubectl(`delete pod ${POD}`);
-      await lab.until('the crash to be seen', async () => (await running()).crashed);
+      await until('the crash to be seen', async () => (await running()).crashed);
       expect((await lab.plane.hoodctl.node(POD)).state).not.toBe('healthy');
     });
   });

@@ -9,7 +9,7 @@ import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { TestAuthority } from '@hoodcloud/controlplane/testing/gateway/certificates';
 import { createLab, type HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
-import { untilOrExplain } from '@hoodcloud/testkit/until';
+import { until } from '@hoodcloud/testkit/until';
 import { writeAgentDownloads } from '../../../tools/agent-package/agent-downloads.mjs';
 import { Tutorial } from '../../documents/tutorial.ts';
 import { ControlPlane } from '../stack/control-plane.ts';
@@ -86,22 +86,22 @@ export class MixedLab {
     return this.list(`/rollouts/${id}/nodes`);
   }
 
-  /** Like `until`, with the state of the cluster and the fleet in a timeout's message. */
-  until<T>(what: string, probe: () => Promise<T | null | undefined | false>): Promise<T> {
-    const lines = (text: Promise<string>) => text.catch(String).then((all) => all.split('\n'));
-    return untilOrExplain(what, probe, () =>
-      Promise.all([
-        lines(this.plane.hoodctl.does('node', 'list')),
-        lines(this.plane.hoodctl.does('rollout', 'nodes', 'latest')),
-        lines(this.cluster.kubectl('get pods')),
-        lines(this.cluster.kubectl(`logs --tail 20 ${AGENT_POD}`)),
-      ]),
-    );
+  /** The state of the fleet and the cluster, for a failed test. */
+  async evidence(): Promise<string> {
+    const { hoodctl } = this.plane;
+    const parts = [
+      hoodctl.does('node', 'list'),
+      hoodctl.does('rollout', 'status', 'latest'),
+      hoodctl.latestRollout().then(async (rollout) => JSON.stringify(await this.rows(rollout))),
+      this.cluster.kubectl('get pods'),
+      this.cluster.kubectl(`logs --tail 40 ${AGENT_POD}`),
+    ];
+    return (await Promise.all(parts.map((part) => part.catch(String)))).join('\n');
   }
 
   /** @param versions of each of these nodes, by its name */
   async untilHealthy(versions: Readonly<Record<string, string>>): Promise<void> {
-    await this.until(`the nodes to be healthy on ${JSON.stringify(versions)}`, async () => {
+    await until(`the nodes to be healthy on ${JSON.stringify(versions)}`, async () => {
       const nodes = (await this.list<NodeView>('/nodes')).filter(({ online, state }) => online && state === 'healthy');
       const versionOf = (name: string) => nodes.find((node) => node.name === name)?.components[0]?.binary_version;
       return Object.entries(versions).every(([name, version]) => versionOf(name) === version);
@@ -110,9 +110,9 @@ export class MixedLab {
 
   /** Waits until the newest rollout has ended or needs an operator. */
   untilSettled(): Promise<RolloutDetail> {
-    return this.until('the rollout to end or pause', async () => {
+    return until('the rollout to end or pause', async () => {
       const rollout = await this.plane.hoodctl.latestRollout();
-      return ['completed', 'failed', 'paused', 'rolled_back', 'cancelled'].includes(rollout.status) && rollout;
+      return ['completed', 'failed', 'paused', 'rolled_back', 'canceled'].includes(rollout.status) && rollout;
     });
   }
 }

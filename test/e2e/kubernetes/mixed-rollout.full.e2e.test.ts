@@ -7,7 +7,8 @@ import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import { height, signers } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { HeightWatcher } from '@hoodcloud/testkit/chains/height-watcher';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '@hoodcloud/testkit/until';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { sharedStores } from '../stack/stores.ts';
 import { CHAIN, type MixedChain, PODS, type PodRelease, startMixedChain } from './cometbft-pods.ts';
 import { MixedLab, tutorial } from './mixed-lab.ts';
@@ -18,6 +19,9 @@ const all = (version: string) => Object.fromEntries([...HOSTS, ...PODS].map((nam
 // The tests share one chain and run in order.
 describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', () => {
   const lab = new MixedLab();
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') console.log(await lab.evidence());
+  }, 120_000);
   let chain: MixedChain;
   let watcher: HeightWatcher;
   let fewestUp: () => Promise<number>;
@@ -101,7 +105,8 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     const rollout = await lab.untilSettled();
     expect(rollout.status).toBe('paused');
     const tried = (await lab.rows(rollout)).filter(({ attempt_count }) => attempt_count > 0);
-    expect(tried).toMatchObject([{ node_name: 'validator-0', status: 'rolled_back' }]);
+    expect(tried).toMatchObject([{ node_name: 'validator-0', upgrade_phase: 'ROLLED_BACK' }]);
+    console.log(`the canary was down for ${tried[0].downtime_ms} ms: ${tried[0].error_message}`);
     expect(await lab.plane.hoodctl.does('rollout', 'logs', rollout.id, 'validator-0')).toMatch(/panic|error/i);
     await lab.untilHealthy(all('v0.38.17'));
     expect(await template()).toBe(before);
@@ -116,7 +121,7 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     const before = await uids();
     expect(await upgrade(chain.releases['v0.38.21'], '--canary', 'validator-1')).toMatchObject({ code: 0 });
     const rollout = await lab.plane.hoodctl.latestRollout();
-    await lab.until('the budget to be named', async () =>
+    await until('the budget to be named', async () =>
       /budget validators/.test(JSON.stringify(await lab.rows(rollout))),
     );
     expect(await uids()).toEqual(before);
@@ -132,13 +137,13 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     for (const image of [...(await images()), await template()]) expect(image).toMatch(`:v0.38.21@${digest}`);
     for (const uid of await uids()) expect(before).not.toContain(uid);
     for (const volume of chain.volumes) expect(readFileSync(join(volume, 'mark'), 'utf8')).toBe(volume);
-    await lab.until('the pull pods to go', async () => !(await lab.cluster.kubectl('get pods')).includes('-pull-'));
+    await until('the pull pods to go', async () => !(await lab.cluster.kubectl('get pods')).includes('-pull-'));
   });
 
   it('roll back while the registry is down', async () => {
     await lab.cluster.registry.stop();
     await lab.plane.hoodctl.does(...tutorial.arguments('rollout rollback'));
-    await lab.until('the rollback', async () => (await lab.plane.hoodctl.latestRollout()).status === 'rolled_back');
+    await until('the rollback', async () => (await lab.plane.hoodctl.latestRollout()).status === 'rolled_back');
     await lab.untilHealthy(all('v0.38.17'));
     for (const image of [...(await images()), await template()])
       expect(image).toMatch(chain.releases['v0.38.17'].digest);
@@ -152,7 +157,7 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     );
     // Any three make blocks.
     expect(await fewestUp()).toBe(3);
-    await lab.until('four signatures', async () => {
+    await until('four signatures', async () => {
       const signed = await signers(rpcUrl, (await height(rpcUrl)) - 1);
       return chain.validators.every(({ address }) => signed.has(address));
     });

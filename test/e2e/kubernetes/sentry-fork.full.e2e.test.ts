@@ -6,7 +6,8 @@ import { ensureSdkReleases } from '@hoodcloud/testkit/chains/sdk-chain-binaries'
 import { FORKD_ON_HOST, installForkd } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { SdkNetwork } from '@hoodcloud/testkit/chains/sdk-chain-network';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
-import { afterAll, describe, expect, it } from 'vitest';
+import { until } from '@hoodcloud/testkit/until';
+import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { SdkChain } from '../sdk-chain/sdk-chain.ts';
 import { sharedStores } from '../stack/stores.ts';
 import { MixedLab } from './mixed-lab.ts';
@@ -18,6 +19,9 @@ const all = (version: string) => Object.fromEntries(['val', ...SENTRIES].map((na
 
 describe.skipIf(!hostsAvailable())('a Cosmos SDK validator on a host, with its sentries in pods', () => {
   const lab = new MixedLab();
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') console.log(await lab.evidence());
+  }, 120_000);
   afterAll(() => lab.dispose(), 600_000);
 
   it('crosses a governance fork, although a disruption budget allows no eviction', async () => {
@@ -55,7 +59,7 @@ describe.skipIf(!hostsAvailable())('a Cosmos SDK validator on a host, with its s
     const flags = ['--fork-plan', PLAN, '--fork-height', String(fork), '--health-wait', '10s', '--yes', '--no-watch'];
     await hoodctl.does('upgrade', 'forkd-1', 'v2', '--file', v2.path, '--image', second, '--allow-http', ...flags);
     const rollout = await hoodctl.latestRollout();
-    await lab.until('every node to be armed', async () =>
+    await until('every node to be armed', async () =>
       (await lab.rows(rollout)).every(({ staged }) => staged?.state === 'armed'),
     );
     const pods = () => Promise.all(SENTRIES.map((name) => cluster.api.pod(name)));
@@ -65,10 +69,7 @@ describe.skipIf(!hostsAvailable())('a Cosmos SDK validator on a host, with its s
     expect((await lab.untilSettled()).status).toBe('completed');
     await lab.untilHealthy(all('v2'));
     for (const pod of await pods())
-      await lab.until(
-        'a sentry to pass the fork',
-        async () => (await height(`http://${pod?.status?.podIP}:26657`)) > fork,
-      );
+      await until('a sentry to pass the fork', async () => (await height(`http://${pod?.status?.podIP}:26657`)) > fork);
     expect((await cluster.api.statefulSet('sentry')).spec?.template.spec?.containers[0].image).toContain(`${second}@`);
     console.log(
       (await lab.rows(rollout)).map((row) => `${row.node_name} was down for ${row.downtime_ms} ms`).join(', '),
