@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
-import { type Command, type CommandResult, Operation, type Probe } from '@hoodcloud/contracts/wire/agent-v1';
+import { type Command, type CommandResult, Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { Logger } from 'pino';
 import { checkpointsFor, componentFor, type SharedByAdapters } from '../components/component-adapters.ts';
@@ -27,8 +27,7 @@ import { type Handover, markSession } from '../self-upgrade/handover.ts';
 import { isOwnComponent, ownComponent } from '../self-upgrade/own-component.ts';
 import type { RestartGate } from '../self-upgrade/restart-gate.ts';
 import { SelfUpgrade } from '../self-upgrade/self-upgrade.ts';
-import { momentWait } from '../signing/watch/moment-wait.ts';
-import { SigningWatch } from '../signing/watch/signing-watch.ts';
+import { withSigning } from '../signing/watch/with-signing.ts';
 import { type AgentCredential, currentSecret, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';
@@ -115,17 +114,7 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
     if (needsPreparing) await runtime.prepare();
     for (const warning of await runtime.warnings()) log.warn({ component: binaryName }, warning);
   }
-  const watches: SigningWatch[] = [];
-  return components.map((component) => {
-    const node = { component, siblings: components.filter((other) => other !== component) };
-    const signing = new SigningWatch(node);
-    watches.push(signing);
-    return {
-      ...component,
-      signing,
-      momentWait: (probes: readonly Probe[]) => momentWait({ ...node, probes }, watches),
-    };
-  });
+  return withSigning(components);
 }
 
 interface PreparedNode {

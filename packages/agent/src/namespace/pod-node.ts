@@ -22,7 +22,7 @@ import { EMPTY_RECORD, RecordFile } from '../runtime/kubernetes/pod-record.ts';
 import { containerOf, digestOf, PARKED_IMAGE } from '../runtime/kubernetes/pod-status.ts';
 import type { SharedTemplate } from '../runtime/kubernetes/shared-template.ts';
 import { templateImageOf } from '../runtime/kubernetes/template-rules.ts';
-import { SigningWatch } from '../signing/watch/signing-watch.ts';
+import { withSigning } from '../signing/watch/with-signing.ts';
 import { type AgentCredential, loadCredential } from '../state/agent-credential.ts';
 import { haltNoticeReader } from '../upgrade/fork/halt-notice.ts';
 import { attemptInProgress } from '../upgrade/record/attempt-store.ts';
@@ -107,10 +107,7 @@ export class PodNode {
     const log = this.#parts.log.child({ pod: this.#name });
     if (config.observe) await requireNothingUnderWay(config);
     for (const { runtime } of this.#components) for (const warning of await runtime.warnings()) log.warn(warning);
-    const components = this.#components.map((component, _, all) => ({
-      ...component,
-      signing: new SigningWatch({ component, siblings: all.filter((other) => other !== component) }),
-    }));
+    const components = withSigning(this.#components);
     const host = {
       label: '',
       shared: sharedByAdapters(),

@@ -1,0 +1,21 @@
+import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
+import type { MomentWait } from '../../upgrade/executor/action.ts';
+import type { SigningSource } from '../signing-reader.ts';
+import { momentWait } from './moment-wait.ts';
+import { SigningWatch } from './signing-watch.ts';
+
+interface Signing {
+  readonly signing: SigningWatch;
+  readonly momentWait: (probes: readonly Probe[]) => MomentWait | null;
+}
+
+/** Gives each component of one node its signing watch, and its wait for a good moment to stop. */
+export function withSigning<T extends SigningSource['component']>(components: readonly T[]): (T & Signing)[] {
+  const watches: SigningWatch[] = [];
+  return components.map((component) => {
+    const node = { component, siblings: components.filter((other) => other !== component) };
+    const signing = new SigningWatch(node);
+    watches.push(signing);
+    return { ...component, signing, momentWait: (probes) => momentWait({ ...node, probes }, watches) };
+  });
+}
