@@ -44,7 +44,7 @@ export class SdkNode {
   #takesBatches = true;
 
   constructor(endpoint: Endpoint) {
-    this.#endpoint = { ...endpoint, allow: ['abci_query', 'commit', 'dump_consensus_state'] };
+    this.#endpoint = endpoint;
   }
 
   /** @throws NodeFailure */
@@ -112,7 +112,9 @@ export class SdkNode {
     return withTimeout(REQUEST_TIMEOUT_MS, async (timeout) => {
       const signal = until ? AbortSignal.any([timeout, until]) : timeout;
       try {
-        return asRecord(asRecord((await askProbe(probe, this.#endpoint, signal)).body)?.result) ?? {};
+        // It is copied for each request, because a pod's URL changes.
+        const endpoint = { ...this.#endpoint, allow: ['abci_query', 'commit', 'dump_consensus_state'] };
+        return asRecord(asRecord((await askProbe(probe, endpoint, signal)).body)?.result) ?? {};
       } catch (error) {
         const message = `${method} ${causeOf(error, signal, REQUEST_TIMEOUT_MS)}`;
         if (error instanceof ProbeFailure) return message;

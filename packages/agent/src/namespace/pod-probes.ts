@@ -17,7 +17,8 @@ export class PodProbes extends ComponentProbes {
   client: PodClient;
   readonly #api: Pick<ClusterApi, 'pod'>;
   readonly #pod: string;
-  #address = '';
+  /** Null while the container is not known to run. */
+  #address: string | null = null;
   #locatedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(api: Pick<ClusterApi, 'pod'>, pod: string, client: PodClient) {
@@ -28,7 +29,7 @@ export class PodProbes extends ComponentProbes {
   }
 
   override get metricsUrl(): string | null {
-    return this.endpoint('metrics')?.url ?? null;
+    return this.#address && (this.endpoint('metrics')?.url ?? null);
   }
 
   override get endpointNames(): readonly string[] {
@@ -39,7 +40,10 @@ export class PodProbes extends ComponentProbes {
   override endpoint(name: string): EndpointConfig | null {
     if (!Object.hasOwn(this.client.endpoints, name)) return null;
     const current = () => this.client.endpoints[name as EndpointName];
-    const url = (): string => `http://${this.#address}:${current()?.port}${current()?.path}`;
+    const url = (): string => {
+      if (this.#address === null) throw new Error(`${this.#pod} is not running`);
+      return `http://${this.#address}:${current()?.port}${current()?.path}`;
+    };
     const auth = current()?.auth;
     return {
       get url() {
@@ -47,6 +51,11 @@ export class PodProbes extends ComponentProbes {
       },
       ...(auth && { auth }),
     };
+  }
+
+  /** Every endpoint is the pod's own, so none can tell where the chain is. */
+  override referenceHead(): null {
+    return null;
   }
 
   override async read(wanted: WantedValues): Promise<ProbeReading> {
@@ -61,11 +70,12 @@ export class PodProbes extends ComponentProbes {
       const pod = await this.#api.pod(this.#pod);
       const { container } = this.client;
       const ip = containerStatusOf(pod, container)?.state?.running && pod?.status?.podIP;
+      this.#address = ip ? (isIPv6(ip) ? `[${ip}]` : ip) : null;
       if (!ip) return `${this.#pod} is not running: ${whyDown(pod, container)}`;
-      this.#address = isIPv6(ip) ? `[${ip}]` : ip;
       this.#locatedAtMs = performance.now();
       return null;
     } catch (error) {
+      this.#address = null;
       return describeError(error).message;
     }
   }
