@@ -317,6 +317,9 @@ export interface ArtifactHandle {
 /** A runtime operation failed; `message` is shown to the operator. */
 export class RuntimeError extends AgentError {}
 
+/** A runtime on another machine did not answer. That fails an upgrade, but an undo waits until it is back. */
+export class RuntimeOutage extends RuntimeError {}
+
 /** Whether the service is anything but stopped by an operator. */
 export function isMeantToRun({ wantedRunning, crashed }: RuntimeStatus): boolean {
   return wantedRunning || crashed === true;

@@ -12,7 +12,7 @@ import {
 } from '@kubernetes/client-node';
 import { describeError } from '../../errors/agent-error.ts';
 import { parseJson } from '../../host/record-file.ts';
-import { RuntimeError } from '../contract/runtime-adapter.ts';
+import { RuntimeError, RuntimeOutage } from '../contract/runtime-adapter.ts';
 
 const REQUEST_MS = 5_000;
 
@@ -33,14 +33,9 @@ class Refusal extends RuntimeError {
   }
 }
 
-/** Whether the request may succeed unchanged once the API server is back. */
-export function isOutage(error: unknown): boolean {
-  return error instanceof RuntimeError && error.code === 'engine_unreachable';
-}
-
 /**
  * Every request that the agent makes, all in one namespace. It cannot delete a pod, only ask for its eviction.
- * Each method throws a RuntimeError: `engine_unreachable`, `engine_forbidden` or `engine_refused`.
+ * Each method throws a RuntimeOutage, or the RuntimeError `engine_forbidden` or `engine_refused`.
  */
 export class ClusterApi {
   readonly namespace: string;
@@ -139,7 +134,7 @@ async function explained<T>(what: string, request: Promise<T>): Promise<T> {
     if (answer !== null && answer.code < 500 && !isShed)
       throw new Refusal(answer.code, `Kubernetes refused to ${what}: ${said}`);
     const why = cause instanceof Error && cause.name === 'AbortError' ? 'no answer in time' : said;
-    throw new RuntimeError('engine_unreachable', `the Kubernetes API server could not ${what}: ${why}`, { cause });
+    throw new RuntimeOutage('engine_unreachable', `the Kubernetes API server could not ${what}: ${why}`, { cause });
   }
 }
 

@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { V1Pod } from '@kubernetes/client-node';
 import { describeError } from '../../errors/agent-error.ts';
-import { RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
+import { RuntimeError, RuntimeOutage, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
 import { errorLine } from '../service/error-line.ts';
-import { isOutage } from './cluster-api.ts';
 import type { PodParts } from './pod-parts.ts';
 import {
   containerOf,
@@ -45,7 +44,7 @@ export class PodService {
       return statusOf(pod, place.container, await record.read());
     } catch (error) {
       const known = await record.read();
-      if (!isOutage(error) || !known.held) throw error;
+      if (!(error instanceof RuntimeOutage) || !known.held) throw error;
       // The stop cannot be confirmed, so an undo waits for it instead of failing.
       return { ...statusOf(null, place.container, known), state: 'stopping' };
     }
@@ -123,7 +122,7 @@ export class PodService {
     };
     await patiently(() =>
       isStable().catch((error: unknown) => {
-        if (isOutage(error)) outageAtMs = performance.now();
+        if (error instanceof RuntimeOutage) outageAtMs = performance.now();
         throw error;
       }),
     );
@@ -211,7 +210,7 @@ async function patiently(isDone: () => Promise<boolean>, signal?: AbortSignal): 
       if (await isDone()) return true;
       await sleep(POLL_MS);
     } catch (error) {
-      if (!isOutage(error)) throw error;
+      if (!(error instanceof RuntimeOutage)) throw error;
       await sleep(RETRY_MS);
     }
   }

@@ -2,6 +2,7 @@ import { UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
 import { describe, expect, it } from 'vitest';
 import { AgentError } from '../../errors/agent-error.ts';
 import { checksumOf } from '../../host/file-hash.ts';
+import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 import { type FakeBehaviour, FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import { UPGRADE_ACTIONS } from '../actions/action-list.ts';
@@ -193,6 +194,21 @@ it('undoes the action that failed, since it may have done half of its work', asy
   failAt('writeConfig /etc/node/new.toml');
   await run();
   expect(stateOf(disk.record, 'write_configs')).toBe('compensated');
+});
+
+it('finishes its undo after an outage of the runtime that began just before the stop', async () => {
+  const { host, attempt, disk, run } = scene();
+  const before = host.snapshot();
+  let unanswered = 0;
+  const runtime = new FakeRuntime(host, (call) => {
+    if (call === 'status' && unanswered-- > 0) throw new RuntimeOutage('engine_unreachable', 'no answer in time');
+  });
+  const faultPoint = async (point: string): Promise<void> => {
+    if (point === 'after:verify_artifact') unanswered = 2;
+  };
+  expect(await run({ params: { ...attempt, runtime }, faultPoint })).toBe('rolled_back');
+  expect(disk.record.failure).toMatchObject({ action: 'stop_node', code: 'engine_unreachable' });
+  expect(host.snapshot()).toBe(before);
 });
 
 it('does not undo what it found done already', async () => {

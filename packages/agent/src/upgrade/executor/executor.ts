@@ -1,8 +1,10 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { phaseOfStep, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { describeError } from '../../errors/agent-error.ts';
 import type { DiskReserve } from '../../host/disk-reserve.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { isDiskFull, isDiskTrouble } from '../../host/host-error.ts';
+import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams, UpgradeAction } from './action.ts';
 import {
   type AttemptFailure,
@@ -12,6 +14,8 @@ import {
   wentAllTheWay,
 } from './attempt-progress.ts';
 import { withinBudget } from './time-limit.ts';
+
+const OUTAGE_RETRY_MS = 500;
 
 export type ExecutionOutcome = 'completed' | 'rolled_back' | 'failed_rollback';
 
@@ -146,7 +150,7 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
     isFirst = false;
     await execution.faultPoint(`before-undo:${action.name}`);
     try {
-      await undoMakingRoom(execution, action);
+      await throughOutages(() => undoMakingRoom(execution, action));
     } catch (error) {
       end(execution, entry, 'compensate_failed', describeError(error).message);
       // A node that cannot write fails to start with an error of its own, so the disk is checked too.
@@ -165,6 +169,17 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   }
   await saveDuringRollback(execution);
   return 'rolled_back';
+}
+
+async function throughOutages(work: () => Promise<void>): Promise<void> {
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof RuntimeOutage)) throw error;
+      await sleep(OUTAGE_RETRY_MS);
+    }
+  }
 }
 
 /** Ballast is freed as late as possible, because another process may take the space at once. */
