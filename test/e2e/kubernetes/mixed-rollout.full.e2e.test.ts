@@ -161,7 +161,19 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
       const signed = await signers(rpcUrl, (await height(rpcUrl)) - 1);
       return chain.validators.every(({ address }) => signed.has(address));
     });
+    // Each pod has a new address by now.
+    for (const [index, name] of PODS.entries()) {
+      const { address } = chain.validators[HOSTS.length + index];
+      await until(`the fleet to show ${name} signing`, async () => {
+        const { signing } = await lab.plane.hoodctl.node(name);
+        return signing?.status === 'signing' && signing.identity === address;
+      });
+    }
     const incidents = await lab.list<IncidentView>('/incidents');
     expect(JSON.stringify(incidents)).not.toMatch(/duplicate_|identity_cloned|rollback_failed/);
+  });
+
+  it('have taken every step of the tutorial but those that need Docker', () => {
+    expect(tutorial.skipped().map((step) => step.split(' ', 2).join(' '))).toEqual(['docker build', 'docker push']);
   });
 });
