@@ -134,6 +134,17 @@ const adaptersApart: ImportRule = {
   },
 };
 
+const KUBERNETES = /^packages\/agent\/src\/(?:namespace\/|runtime\/kubernetes\/|bin\/hoodcloud-kubernetes-agent)/;
+
+const kubernetesApart: ImportRule = {
+  name: "a host's agent does not contain the Kubernetes client",
+  broken(it) {
+    if (packageOf(it.file) === undefined || isTest(it.file) || KUBERNETES.test(it.file)) return undefined;
+    const isKubernetes = it.specifier.startsWith('@kubernetes/') || KUBERNETES.test(target(it) ?? '');
+    return isKubernetes ? 'only the agent for a namespace may import this' : undefined;
+  },
+};
+
 const testkitForTests: ImportRule = {
   name: 'the product never loads test code',
   broken(it) {
@@ -150,6 +161,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   workflowBundle,
   embeddedStores,
   adaptersApart,
+  kubernetesApart,
   testkitForTests,
 ];
 
