@@ -31,13 +31,13 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
   /** Waits for the rollout, and for the node to be well on the version that its outcome calls for. */
   async function outcome(release: ImageRelease, before: string): Promise<string> {
     const rollout = await lab.untilSettled();
-    const { status, error_message } = await row();
-    expect(['completed', 'rolled_back'], error_message ?? '').toContain(status);
-    await lab.untilHealthy({ [POD]: status === 'completed' ? release.version : before });
+    const { upgrade_phase: phase, error_message } = await row();
+    expect(['COMPLETED', 'ROLLED_BACK'], error_message ?? '').toContain(phase);
+    await lab.untilHealthy({ [POD]: phase === 'COMPLETED' ? release.version : before });
     expect((await pod())?.metadata?.finalizers ?? []).not.toContain(HOLD_FINALIZER);
     await until('the pull pod to go', async () => !(await lab.cluster.kubectl('get pods')).includes('-pull-'));
     if (rollout.status === 'paused') await lab.plane.hoodctl.does('rollout', 'cancel', rollout.id, '--reason', 'seen');
-    return status;
+    return phase;
   }
 
   const PHASES: Record<string, (release: ImageRelease) => Promise<boolean>> = {
@@ -63,10 +63,10 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
       await strike();
       const status = await outcome(release, before);
       console.log(`${fault} during ${phase}: ${status} ${(await row()).error_message ?? ''}`);
-      if (isBad) expect(status).toBe('rolled_back');
+      if (isBad) expect(status).toBe('ROLLED_BACK');
       await until(
         'the template to agree',
-        async () => (await node.template()).includes(release.digest) === (status === 'completed'),
+        async () => (await node.template()).includes(release.digest) === (status === 'COMPLETED'),
       );
       expect(await lab.list('/nodes')).toHaveLength(1);
     });
@@ -104,7 +104,7 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
       expect(await lab.plane.hoodctl.does('rollout', 'status', 'latest')).toContain('in Git, set');
       expect((await pod())?.status?.containerStatuses).toEqual(before?.status?.containerStatuses);
       inGit = wanted;
-      expect(await outcome(release, binary_version)).toBe('completed');
+      expect(await outcome(release, binary_version)).toBe('COMPLETED');
       expect(resets).toBe(1);
     });
 
@@ -112,7 +112,7 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
       const [release, { binary_version }] = [await node.release({ isBad: true }), await running()];
       expect(await node.upgrade(release)).toContain('The upgrade waits for Git');
       inGit = await advice();
-      expect(await outcome(release, binary_version)).toBe('rolled_back');
+      expect(await outcome(release, binary_version)).toBe('ROLLED_BACK');
       expect((await row()).error_message).toContain(`revert the image of the StatefulSet ${SET} in Git`);
       await until('the node to show it', async () => (await running()).host_changes.join().includes(release.digest));
       expect(resets).toBe(1);

@@ -45,7 +45,8 @@ export class LabCluster {
     const network = { CLUSTER_SWITCH: lab.switchNamespace, CLUSTER_NET: lab.controlAddress.replace(/\.1$/, '') };
     const command = [process.execPath, '--import', 'tsx', 'test/e2e/kubernetes/keep-cluster.ts'];
     const env = { ...process.env, ...network, PATH: path };
-    const child = spawn('test/deploy/cluster.sh', command, { cwd: ROOT, env, stdio: ['pipe', 'pipe', 'inherit'] });
+    const script = join(ROOT, 'test/deploy/cluster.sh');
+    const child = spawn(script, command, { cwd: ROOT, env, stdio: ['pipe', 'pipe', 'inherit'] });
     const said: string[] = [];
     for await (const line of createInterface(child.stdout)) {
       said.push(line);

@@ -18,6 +18,8 @@ import type { Stores } from '../stack/stores.ts';
 import { LabCluster } from './lab-cluster.ts';
 
 export const tutorial = new Tutorial('first-rollout-kubernetes');
+/** Four nodes in turn took more than five minutes at a load average of 40. */
+export const ROLLOUT_MS = 900_000;
 export const AGENT_POD = 'hoodcloud-agent-0';
 
 /** A cluster, systemd hosts and a control plane in one network. Nothing has joined. */
@@ -110,9 +112,10 @@ export class MixedLab {
 
   /** Waits until the newest rollout has ended or needs an operator. */
   untilSettled(): Promise<RolloutDetail> {
-    return until('the rollout to end or pause', async () => {
+    const settled = async () => {
       const rollout = await this.plane.hoodctl.latestRollout();
       return ['completed', 'failed', 'paused', 'rolled_back', 'canceled'].includes(rollout.status) && rollout;
-    });
+    };
+    return until('the rollout to end or pause', settled, ROLLOUT_MS);
   }
 }

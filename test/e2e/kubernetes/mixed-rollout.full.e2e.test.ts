@@ -11,7 +11,7 @@ import { until } from '@hoodcloud/testkit/until';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { sharedStores } from '../stack/stores.ts';
 import { CHAIN, type MixedChain, PODS, type PodRelease, startMixedChain } from './cometbft-pods.ts';
-import { MixedLab, tutorial } from './mixed-lab.ts';
+import { MixedLab, ROLLOUT_MS, tutorial } from './mixed-lab.ts';
 
 const HOSTS = ['host-1', 'host-2'];
 const all = (version: string) => Object.fromEntries([...HOSTS, ...PODS].map((name) => [name, version]));
@@ -143,7 +143,8 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
   it('roll back while the registry is down', async () => {
     await lab.cluster.registry.stop();
     await lab.plane.hoodctl.does(...tutorial.arguments('rollout rollback'));
-    await until('the rollback', async () => (await lab.plane.hoodctl.latestRollout()).status === 'rolled_back');
+    const isBack = async () => (await lab.plane.hoodctl.latestRollout()).status === 'rolled_back';
+    await until('the rollback', isBack, ROLLOUT_MS);
     await lab.untilHealthy(all('v0.38.17'));
     for (const image of [...(await images()), await template()])
       expect(image).toMatch(chain.releases['v0.38.17'].digest);
