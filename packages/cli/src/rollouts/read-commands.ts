@@ -1,3 +1,4 @@
+import type { Page } from '@hoodcloud/contracts/common/fields';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type {
   RolloutBatchesView,
@@ -9,6 +10,7 @@ import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/api-client.ts';
+import { nullIfMissing } from '../api/problem.ts';
 import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { duration } from '../command/option-values.ts';
@@ -23,6 +25,7 @@ import { addHistoryCommands } from './history-commands.ts';
 import { renderRollout, renderRolloutBatches, renderRolloutNodes, renderRollouts } from './rollout-text.ts';
 
 const VALIDATORS_SHOWN = 10;
+const WAITS_SHOWN = 10;
 
 const STATUS_AFTER = `
 --watch runs until the rollout finishes or needs operator action. Ctrl-C stops watching; the rollout continues.
@@ -64,13 +67,24 @@ async function status(
 ): Promise<ExitCode> {
   const id = await resolveRolloutId(io.api, given);
   if (flags.watch) return watchRollout(io, id, flags.timeout);
-  const [validators, rollout] = await Promise.all([
+  const [validators, waits, rollout] = await Promise.all([
     io.format === 'table' ? validatorsOfRollout(io.api, id, VALIDATORS_SHOWN) : null,
+    io.format === 'table' ? waitsOf(io, id) : [],
     io.api.get<RolloutDetail>(PATHS.rollout(id)),
   ]);
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
+  for (const wait of waits) io.print(`${oneLine(wait)}\n`);
   if (validators) io.print(`\n${renderValidators(validators, rollout.fork?.phase === 'halted')}`);
   return outcomeOf(rollout)?.exitCode ?? EXIT.done;
+}
+
+/** An agent may wait for something that only an operator can change, such as a commit or a disruption budget. */
+async function waitsOf({ api }: CommandIo, id: string): Promise<string[]> {
+  const query = { status: 'in_progress', limit: WAITS_SHOWN };
+  const page = await api.get<Page<RolloutNodeView>>(PATHS.rolloutNodes(id), query).catch(nullIfMissing);
+  return (page?.items ?? []).flatMap(({ node_name, command }) =>
+    command?.note?.startsWith('waiting') ? `${node_name} is ${command.note}` : [],
+  );
 }
 
 async function nodes(io: CommandIo, [given = '']: readonly string[]): Promise<void> {

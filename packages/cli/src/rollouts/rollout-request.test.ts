@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { runWith } from '../testing/cli-run.ts';
-import { planView, rolloutView } from '../testing/sample-views.ts';
+import { planView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
 
 const PLAN = ['rollout', 'plan', '--chain=demo', '--type=validator', '--strategy=rolling'];
 
@@ -44,4 +44,13 @@ it('the status shows the start time and windows', async () => {
   const { out } = await runWith(() => ({ body: rolloutView(own) }), 'rollout', 'status', rolloutView().id);
   expect(out).toMatch(/^Starts at +2026-12-05 21:00:00 UTC$/m);
   expect(out).toMatch(/^Windows +sat 10:00-12:00 UTC$/m);
+});
+
+it('the status says what an agent waits for', async () => {
+  const node = (node_name: string, note: string) => ({ ...rolloutNodeView({ node_name }), command: { note } });
+  const items = [node('val-0', 'waiting: in Git, set the image'), node('val-1', 'downloaded 3 MB')];
+  const answer = ({ path }: { path: string }) => ({ body: path.includes('/nodes?') ? { items } : rolloutView() });
+  const { out } = await runWith(answer, 'rollout', 'status', rolloutView().id);
+  expect(out).toContain('val-0 is waiting: in Git, set the image\n');
+  expect(out).not.toContain('downloaded');
 });
