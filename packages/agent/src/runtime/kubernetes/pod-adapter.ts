@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readJsonIfIntact, writeStateJson } from '../../host/record-file.ts';
@@ -210,7 +211,7 @@ export class PodAdapter implements RuntimeAdapter {
   }
 
   async removeBackup(backupDir: string): Promise<void> {
-    await removeBackupManifest(backupDir);
+    if (existsSync(backupDir)) await removeBackupManifest(backupDir);
     await rm(backupDir, { recursive: true, force: true });
   }
 

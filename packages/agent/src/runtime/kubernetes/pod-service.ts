@@ -22,6 +22,8 @@ const POLL_MS = 100;
 const RETRY_MS = 1_000;
 /** The time that a start gets after the API server is back, since it could do nothing before. */
 const AFTER_OUTAGE_MS = 60_000;
+/** The kubelet looks for exits once a second, and reports them later still. */
+const REPORT_LAG_MS = 3_000;
 const LOG_LINES = 200;
 
 /**
@@ -115,7 +117,7 @@ export class PodService {
       if (!isSteered && exits > toleratedRestarts) throw await this.#startFailed(whyDown(pod, place.container));
       const pid = !isSteered && status.state === 'running' ? (status.mainPid ?? 0) : 0;
       if (pid !== seen.pid) seen = { ...seen, pid, sinceMs: performance.now() };
-      if (pid !== 0) return performance.now() - seen.sinceMs >= stableMs;
+      if (pid !== 0) return performance.now() - seen.sinceMs >= Math.max(stableMs, REPORT_LAG_MS);
       if (signal.aborted && performance.now() - outageAtMs > AFTER_OUTAGE_MS)
         throw await this.#startFailed(whyDown(pod, place.container));
       return false;
