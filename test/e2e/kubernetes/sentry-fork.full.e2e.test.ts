@@ -10,7 +10,7 @@ import { until } from '@hoodcloud/testkit/until';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { SdkChain } from '../sdk-chain/sdk-chain.ts';
 import { sharedStores } from '../stack/stores.ts';
-import { MixedLab } from './mixed-lab.ts';
+import { MixedLab, ROLLOUT_MS } from './mixed-lab.ts';
 import { ON_DELETE, statefulSet } from './stateful-set.ts';
 
 const SENTRIES = ['sentry-0', 'sentry-1'];
@@ -59,9 +59,9 @@ describe.skipIf(!hostsAvailable())('a Cosmos SDK validator on a host, with its s
     const flags = ['--fork-plan', PLAN, '--fork-height', String(fork), '--health-wait', '10s', '--yes', '--no-watch'];
     await hoodctl.does('upgrade', 'forkd-1', 'v2', '--file', v2.path, '--image', second, '--allow-http', ...flags);
     const rollout = await hoodctl.latestRollout();
-    await until('every node to be armed', async () =>
-      (await lab.rows(rollout)).every(({ staged }) => staged?.state === 'armed'),
-    );
+    const armed = async () => (await lab.rows(rollout)).filter(({ staged }) => staged?.state === 'armed');
+    await until('all three nodes to be armed', async () => (await armed()).length === 3, ROLLOUT_MS);
+    expect(await chain.heights()).toEqual([fork - 1]);
     const pods = () => Promise.all(SENTRIES.map((name) => cluster.api.pod(name)));
     expect((await pods()).map((pod) => pod?.spec?.containers[0].image)).toEqual([first, first]);
 
