@@ -12,13 +12,22 @@ import { setScene } from '@hoodcloud/agent/testing/conformance/contract-scene';
 import { TEST_NODE_SCRIPT } from '@hoodcloud/agent/testing/runtime/test-artifacts';
 import { serviceImage } from '@hoodcloud/testkit/docker-lab/service-image';
 import { createLab, type HostLab, hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
-import { afterAll, beforeAll, describe, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LabCluster } from './lab-cluster.ts';
 import { ON_DELETE, statefulSet } from './stateful-set.ts';
 
 const PATIENCE_MS = 90_000;
-/** What a pod cannot keep. docs/guides/kubernetes.md names each under "What cannot hold in a pod". */
-const EXCEPTIONS = [/^a config /, /^the fingerprint /, /^the hold keeps a service down that crashes/];
+/** The cases that a pod cannot keep, each with the words by which the manual says so. */
+const EXCEPTIONS: readonly (readonly [RegExp, string])[] = [
+  [/^a config /, 'An upgrade can change configs'],
+  [/^the fingerprint /, 'checked by a fingerprint'],
+  [/^the hold keeps a service down that crashes/, 'The start lock keeps a crashed node down'],
+];
+
+it.each(EXCEPTIONS)('the manual names the exception %s', (_, words) => {
+  const guide = readFileSync(new URL('../../../docs/guides/kubernetes.md', import.meta.url), 'utf8');
+  expect(guide.split(/^## /m).find((section) => section.startsWith('What cannot hold in a pod'))).toContain(words);
+});
 
 describe.skipIf(!hostsAvailable())('the contract of a runtime adapter, kept by the adapter for pods', () => {
   let lab: HostLab;
@@ -37,7 +46,7 @@ describe.skipIf(!hostsAvailable())('the contract of a runtime adapter, kept by t
 
   for (const [subject, cases] of Object.entries(RUNTIME_CONTRACT)) {
     for (const { says, holds } of cases) {
-      if (EXCEPTIONS.some((pattern) => pattern.test(`${subject} ${says}`))) continue;
+      if (EXCEPTIONS.some(([pattern]) => pattern.test(`${subject} ${says}`))) continue;
       it.concurrent(`${subject} ${says}`, async () => {
         const service = await makeService();
         const scene = await setScene(service, service.adapter(), PATIENCE_MS);
