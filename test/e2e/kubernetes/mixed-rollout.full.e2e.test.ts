@@ -4,8 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
-import { height, signers } from '@hoodcloud/testkit/chains/cometbft-rpc';
-import { HeightWatcher } from '@hoodcloud/testkit/chains/height-watcher';
+import { height, longestBlockGapMs, signers } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -14,6 +13,8 @@ import { CHAIN, type MixedChain, PODS, type PodRelease, startMixedChain } from '
 import { MixedLab, ROLLOUT_MS, tutorial } from './mixed-lab.ts';
 
 const HOSTS = ['host-1', 'host-2'];
+/** A round whose proposer is down takes 5 s by the chain's timeouts. Three in a row count as a halt. */
+const HALT_MS = 15_000;
 const all = (version: string) => Object.fromEntries([...HOSTS, ...PODS].map((name) => [name, version]));
 
 // The tests share one chain and run in order.
@@ -23,7 +24,7 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     if (task.result?.state === 'fail') console.log(await lab.evidence());
   }, 120_000);
   let chain: MixedChain;
-  let watcher: HeightWatcher;
+  let firstHeight: number;
   let fewestUp: () => Promise<number>;
 
   beforeAll(async () => {
@@ -31,7 +32,6 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     chain = await startMixedChain(lab);
   }, 1_800_000);
   afterAll(async () => {
-    await watcher?.close();
     await fewestUp?.();
     await lab.dispose();
   }, 600_000);
@@ -86,7 +86,7 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     expect(await lab.plane.hoodctl.does(...tutorial.arguments('node list'))).toContain('validator-1');
     expect(await lab.cluster.sh(tutorial.command('logs'))).toContain('Joined as validator-1 on labchain');
     expect(await uids()).toEqual(before);
-    watcher = new HeightWatcher(chain.validators.slice(0, HOSTS.length).map(({ rpcUrl }) => rpcUrl));
+    firstHeight = await height(chain.validators[0].rpcUrl);
     fewestUp = countListeners();
   });
 
@@ -150,18 +150,18 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
       expect(image).toMatch(chain.releases['v0.38.17'].digest);
   });
 
-  it('never lacked more than one validator, and all sign at the end', async () => {
-    const report = await watcher.stop();
+  it('never halted the chain, and all sign at the end', async () => {
     const { rpcUrl } = chain.validators[0];
-    console.log(
-      `heights ${report.firstHeight} to ${report.lastHeight}, longest pause ${Math.round(report.longestPauseMs)} ms`,
-    );
     // Any three make blocks.
     expect(await fewestUp()).toBe(3);
     await until('four signatures', async () => {
       const signed = await signers(rpcUrl, (await height(rpcUrl)) - 1);
       return chain.validators.every(({ address }) => signed.has(address));
     });
+    const lastHeight = await height(rpcUrl);
+    const gapMs = await longestBlockGapMs(rpcUrl, firstHeight, lastHeight);
+    console.log(`heights ${firstHeight} to ${lastHeight}, at most ${gapMs} ms between two blocks`);
+    expect(gapMs).toBeLessThan(HALT_MS);
     // Each pod has a new address by now.
     for (const [index, name] of PODS.entries()) {
       const { address } = chain.validators[HOSTS.length + index];

@@ -66,3 +66,13 @@ export async function signedHeights(rpcUrl: string, address: string, from: numbe
   }
   return signed;
 }
+
+/** The longest time between two blocks in `from..to`, by their headers. */
+export async function longestBlockGapMs(rpcUrl: string, from: number, to: number): Promise<number> {
+  const times: number[] = [];
+  for (let at = from; at <= to; at += 1) {
+    const { header } = (await rpc(rpcUrl, `header?height=${at}`)) as { header: { time: string } };
+    times.push(Date.parse(header.time));
+  }
+  return Math.max(...times.slice(1).map((time, index) => time - (times[index] ?? time)));
+}
