@@ -63,6 +63,16 @@ export function spreadOf(values: readonly number[]): [least: number, greatest: n
   return [round(Math.min(...values)), round(Math.max(...values))];
 }
 
+/** The median of repeated measurements, with their number and range. */
+export function medianOf(values: readonly number[]): Pick<Figure, 'value'> & { runs: number; spread: number[] } {
+  return { value: median(values), runs: values.length, spread: spreadOf(values) };
+}
+
+/** Each round's measurement divided by that round's baseline. */
+export function ratiosOf(values: readonly number[], baselines: readonly number[]): number[] {
+  return values.map((value, round) => value / (baselines[round] ?? Number.NaN));
+}
+
 /** The median and the range of each figure over several runs. */
 export function medianFigures(runs: readonly (readonly Figure[])[]): Figure[] {
   return (runs[0] ?? []).map((figure) => {
@@ -70,7 +80,7 @@ export function medianFigures(runs: readonly (readonly Figure[])[]): Figure[] {
       .flat()
       .filter(({ name }) => name === figure.name)
       .map(({ value }) => value);
-    return { ...figure, value: median(values), runs: values.length, spread: spreadOf(values) };
+    return { ...figure, ...medianOf(values) };
   });
 }
 

@@ -1,13 +1,77 @@
-# Performance goals. docs/performance.md is generated from this file and test/bench/results, in this order.
+# docs/performance.md is generated from this file and test/bench/results, in this order.
+
+# The page begins with these. In `result` and `compared`, {name} stands for a figure of one of the benchmark's goals.
+key_figures:
+  - what: Upgrades of a Cosmos validator that miss no block
+    bench: missed-blocks
+    result: "{upgrades_without_missed_block}"
+    compared: "{upgrades_without_missed_block_by_script} with a script that restarts at a random moment"
+  - what: How long an upgrade takes a node down under systemd
+    bench: downtime
+    result: "{systemd_downtime_product}"
+    compared: "{systemd_downtime_ratio_to_bare_steps_without_reload} as long as a script that stops, renames and starts"
+  - what: How long it takes a container down, compared with `docker compose up -d`
+    bench: swap
+    result: "{docker_host_network_swap_ratio_to_compose} as long with host networking"
+    compared: "{docker_published_port_swap_ratio_to_compose} as long with a published port"
+  - what: At a fork, from the halt until a validator and its sentries run the new release
+    bench: fork
+    result: "{sentry_fork_halt_to_start}"
+    compared: "{sentry_fork_ratio_to_script} as long as a script that waits on each host"
+  - what: Downtime that a checkpoint of 10 GiB of chain data adds
+    bench: checkpoint
+    result: "{checkpoint_downtime}"
+    compared: "A full copy takes {full_copy_ratio_to_checkpoint} as long"
+  - what: Rolling a node back without a network, not counting its own start
+    bench: rollback
+    result: "{systemd_rollback_beyond_own_start} under systemd, {docker_rollback_beyond_own_start} in Docker"
+  - what: Upgrading ten hosts one at a time, not counting their health checks
+    bench: ansible
+    result: "{ten_hosts_outside_check}"
+    compared: "{ten_hosts_outside_check_ratio} as long as tuned Ansible"
+  - what: What an idle agent takes from its host
+    bench: agent-footprint
+    result: "{agent_rss} of memory and {agent_idle_cpu}"
+  - what: What a gateway needs for 10,000 agents
+    bench: gateway
+    result: "{gateway_rss} of memory and {gateway_cpu}"
+  - what: How many nodes the control plane can upgrade
+    bench: workflows
+    result: "{nodes_per_second_1000}"
+# Extrapolated to 100,000 nodes. `nodes` is how many nodes the figure is the cost of; without it, the figure is a rate.
+fleet:
+  - { what: Memory of all gateways together, bench: gateway, figure: gateway_rss, nodes: 10000 }
+  - { what: "CPU of all gateways, with a heartbeat every 30 s", bench: gateway, figure: gateway_cpu, nodes: 10000 }
+  - what: CPU to evaluate and store a heartbeat of every validator every 10 s, Postgres included
+    bench: signing-fleet
+    figure: cpu_with_signing
+    nodes: 10000
+  - {
+      what: One rollout to every node with the control plane on two cores,
+      bench: workflows,
+      figure: nodes_per_second_10000,
+    }
+  - { what: CPU time of the control plane for that rollout, bench: workflows, figure: cpu_ms_per_node_10000, nodes: 1 }
+  - { what: CPU time of Postgres and Temporal for it, bench: workflows, figure: stores_cpu_ms_per_node_10000, nodes: 1 }
+  - { what: Growth of the database by it, bench: workflows, figure: bytes_per_node_10000, nodes: 1 }
+# Performance goals.
 #   what     what is measured
 #   bench    the benchmark that measures it
 #   goal     the target, if there is one; the benchmark itself enforces the number
 #   figures  name in the benchmark's results → its label in the table
 #   missed   why the goal is missed and what a fix would take; required while a figure misses it, and not published
 goals:
+  - what: Upgrades of a Cosmos SDK validator with 5 s blocks
+    bench: missed-blocks
+    goal: at least 19 of 20 miss no block
+    figures:
+      upgrades_without_missed_block: no block missed
+      upgrades_without_missed_block_by_script: the same for a script that restarts at a random moment
+      upgrades_without_second_round: the chain did not wait for a proposal
+      upgrades_without_second_round_by_script: the same for the script
   - what: Downtime of a CometBFT node during an upgrade
     bench: downtime
-    goal: ≤ 1.05 × the fastest script for systemd, otherwise ≤ 1.10
+    goal: ≤ 1.0 × the fastest script for systemd, otherwise ≤ 1.10
     figures:
       systemd_downtime_product: systemd
       systemd_downtime_ratio_to_bare_steps_without_reload: systemd, relative to a stop, rename and start script
@@ -21,18 +85,20 @@ goals:
       goal below has Docker's causes.
   - what: Downtime of a systemd service that starts instantly
     bench: swap
-    goal: ≤ 1.25
+    goal: ≤ 1.2
     figures:
       systemd_quick_daemon_downtime_ratio_to_shell: relative to a stop, rename and start script
-  - what: Fork on four Cosmos SDK validators, from the halt until all new processes run
+    missed: |
+      The same five fsyncs as for CometBFT, which the script does not make. They weigh more in a shorter downtime.
+  - what: Fork on a Cosmos SDK validator, its two sentries and an RPC node, from the halt until all new processes run
     bench: fork
-    goal: ≤ 1.2 × a script
+    goal: ≤ 1.0 × a script
     figures:
-      fork_halt_to_start: time
-      fork_ratio_to_script: relative to a script that waits on each host
+      sentry_fork_halt_to_start: time
+      sentry_fork_ratio_to_script: relative to a script that waits on each host
     missed: |
       Before the stop the agent still reads the height and the unit's settings, and writes its record twice and the hold
-      once. The settings cannot be read ahead, because they list the dependent units that are loaded now. The four hosts
+      once. The settings cannot be read ahead, because they list the dependent units that are loaded now. The seven hosts
       share two cores.
   - what: Downtime for a release directory of 500 files and 300 MB, relative to one binary
     bench: directory
@@ -61,25 +127,37 @@ goals:
       Docker's own stop and start of a container with a published port take nearly half of Compose's time.
   - what: Upgrade time per node, excluding downtime
     bench: tool-time
-    goal: ≤ 1.5 s
+    goal: ≤ 1.5 s, and ≤ 1.0 × release 0.1.0
     figures:
       tool_time_per_node_systemd: systemd
+      tool_time_per_node_systemd_ratio_to_0_1_0: systemd, relative to release 0.1.0
       tool_time_per_node_docker: Docker
+      tool_time_per_node_docker_ratio_to_0_1_0: Docker, relative to release 0.1.0
+    missed: |
+      The agent does more than 0.1.0 did. It reserves disk space for a rollback, and isolates the trial run of a binary.
+      For a container it saves the image and the writable layer, and creates and removes a placeholder twice: to rehearse
+      the swap, and to keep the volumes in use. Fix for part of it: let one placeholder do both.
   - what: Ten hosts, one at a time, with a release of 100 MB
     bench: ansible
-    goal: ≤ 0.5
+    goal: ≤ 0.35 outside the health check
     figures:
-      ten_hosts_ratio_to_ansible: relative to Ansible with pipelining and the same health check
+      ten_hosts_outside_check: time outside the health check
+      ten_hosts_outside_check_ratio: relative to Ansible with pipelining
+      ten_hosts_ratio_to_ansible: the whole time relative to Ansible, with the same health check
     missed: |
       Profile of 5.6 s per host: health check 3.0 s on both sides (the node's start and two blocks), backup 0.6 s, second
       verification 0.5 s, stop and start 0.8 s, control plane 0.7 s. The download is done ahead. Ten validators nearly
       saturate two cores. Fix for a fifth of it: back up and verify ahead, as for a fork.
   - what: Offline rollback from the local backup, excluding the node's startup
     bench: rollback
-    goal: < 5 s
+    goal: < 5 s, and ≤ 1.0 × release 0.1.0
     figures:
       systemd_rollback_beyond_own_start: systemd
+      systemd_rollback_beyond_own_start_ratio_to_0_1_0: systemd, relative to release 0.1.0
       docker_rollback_beyond_own_start: Docker
+      docker_rollback_beyond_own_start_ratio_to_0_1_0: Docker, relative to release 0.1.0
+    missed: |
+      A rollback is an ordinary attempt, so it has the causes of the time per node. Its command also loads a larger program.
   - what: Node upgrade throughput, 1,000 simulated agents
     bench: workflows
     goal: ≥ 0.85 × bare
@@ -257,6 +335,8 @@ goals:
       soak_rows_that_disagree: node records that disagree with the agent
 # Published below the table.
 not_measured: |
+  - The download of a release and the first export of a container's image, which both grow with its size. `tool-time`
+    alternates two releases, so its median is of upgrades that find them in a backup.
   - Health checks of 10,000 nodes at once. The simulated agents of `workflows` reply immediately, skip validation and
     report every 24 s, while real agents report at least every 10 s. `in-flight` covers 2,500 nodes with validation.
   - Reconnects that resume TLS sessions. Agents always make a full handshake. The simulated ones use X25519; P-384

@@ -22,7 +22,7 @@ const RIVALRIES: readonly Rivalry[] = [
   {
     runtime: 'systemd',
     figure: 'systemd_quick_daemon_downtime_ratio_to_shell',
-    goal: 1.25,
+    goal: 1.2,
     open: () => quickDaemonOnSystemd(),
   },
   {

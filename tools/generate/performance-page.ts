@@ -1,8 +1,16 @@
 import { meetsGoal } from '../../test/bench/figures.ts';
 import type { KeptFigure } from '../../test/bench/keep-figures.ts';
 import { code, generatedBy, table } from './markdown.ts';
+import { quantity } from './performance-quantity.ts';
 
-/** An entry of test/bench/goals.yaml. */
+/** test/bench/goals.yaml, whose header explains the fields. */
+export interface Goals {
+  readonly key_figures: readonly KeyFigure[];
+  readonly fleet: readonly FleetCost[];
+  readonly goals: readonly Goal[];
+  readonly not_measured: string;
+}
+
 export interface Goal {
   readonly what: string;
   readonly bench: string;
@@ -11,38 +19,68 @@ export interface Goal {
   readonly missed?: string;
 }
 
+interface KeyFigure {
+  readonly what: string;
+  readonly bench: string;
+  readonly result: string;
+  readonly compared?: string;
+}
+
+interface FleetCost {
+  readonly what: string;
+  readonly bench: string;
+  readonly figure: string;
+  /** How many nodes the figure is the cost of. A rate has none. */
+  readonly nodes?: number;
+}
+
 /** The saved figures of each benchmark. */
 export type Results = Readonly<Record<string, readonly KeptFigure[]>>;
 
 /** The load average up to which a two-core machine has no queue. */
 const IDLE_LOAD = 2;
+const FLEET_NODES = 100_000;
+const NOT_MEASURED = 'not measured yet';
 
 /**
  * The blocks of docs/performance.md.
- * @throws if a figure has no saved result, or misses its goal without an explanation
+ * @throws if a figure misses its goal without an explanation, or if a key figure is not among the goals
  */
-export function performancePage(goals: readonly Goal[], results: Results, notMeasured: string): string[] {
-  const rows = goals.flatMap((goal) =>
-    Object.entries(goal.figures).map(([name, label], index) => {
-      const figure = figureOf(goal, name, results);
-      const [what, bench] = index === 0 ? [goal.what, code(goal.bench)] : ['', ''];
-      return [what, label, quantity(figure.value, figure.unit), runs(figure), bench];
-    }),
-  );
-  const all = Object.values(results).flat();
-  const machines = [...new Set(all.map(({ machine }) => machine))].sort();
+export function performancePage(file: Goals, results: Results): string[] {
+  const machines = [...new Set(Object.values(results).flatMap((all) => all.map(({ machine }) => machine)))].sort();
   const busy = Object.entries(results).flatMap(([bench, figures]) => {
     const load = Math.max(...figures.map(({ load_at_start }) => load_at_start));
-    return Number(load.toPrecision(2)) > IDLE_LOAD ? [`${code(bench)} (${twoDigits(load)})`] : [];
+    return Number(load.toPrecision(2)) > IDLE_LOAD ? [`${code(bench)} (${quantity(load, '')})`] : [];
   });
+  const fleet = FLEET_NODES.toLocaleString('en-US');
   return [
     '# Performance',
     generatedBy('performance', 'test/bench/goals.yaml and test/bench/results'),
-    table(['Measurement', 'Case', 'Result', 'Runs (range)', 'Benchmark'], rows),
+    `These figures show what an upgrade costs your nodes, and what the agent and the control plane need. They were measured
+on a [small machine](#hardware) with small test chains. A node with a large database takes longer to stop and start,
+whichever tool restarts it.`,
+    table(
+      ['What', 'Result', 'For comparison'],
+      file.key_figures.map((row) => keyRow(row, file.goals, results)),
+    ),
+    `## A fleet of ${fleet} nodes`,
+    `This is an extrapolation: no fleet of this size has been run. Each estimate multiplies a measured cost, and so assumes
+that a node costs the same in a larger fleet. It leaves no reserve for a gateway that fails. One Postgres server takes
+all writes, so test yours before you rely on it.`,
+    table(
+      ['What', `Estimate for ${fleet} nodes`, 'Measured', 'Benchmark'],
+      file.fleet.map((cost) => fleetRow(cost, results)),
+    ),
+    '## All figures',
+    table(
+      ['Measurement', 'Case', 'Result', 'Runs (range)', 'Benchmark'],
+      file.goals.flatMap((goal) => goalRows(goal, results)),
+    ),
     '## Method',
     `\`npm run bench -- NAME\` repeats a benchmark, and \`npm run bench -- --keep NAME\` saves its results for this page.
-Results are rounded to two significant digits. Repeated runs give the median, unless the row names a percentile. A ratio
-compares two measurements from the same run on the same machine; for time and memory, less than 1 is better.`,
+Results have two significant digits, or more where rounding would hide that they differ from their target. Repeated runs
+give the median, unless the row names a percentile. A ratio compares two measurements from the same run on the same
+machine; for time and memory, less than 1 is better.`,
     `Downtime is how long the node's port is closed, probed every millisecond from another process. The scripts that it is
 compared with do only what must happen while the node is down: no \`daemon-reload\` and no container creation. Host
 benchmarks use real agents, systemd and Docker. Fleet benchmarks use simulated agents that speak the real protocol.`,
@@ -53,38 +91,54 @@ benchmarks use real agents, systemd and Docker. Fleet benchmarks use simulated a
 at most ${IDLE_LOAD}${busy.length > 0 ? `, except for ${busy.join(', ')}` : ''}.`,
     machines.map((machine) => `- ${machine}`).join('\n'),
     '## Not measured',
-    notMeasured.trim(),
+    file.not_measured.trim(),
   ];
 }
 
-function figureOf({ bench, missed }: Goal, name: string, results: Results): KeptFigure {
-  const figure = results[bench]?.find((one) => one.name === name);
-  if (!figure) throw new Error(`${name} has no saved result. Run npm run bench -- --keep ${bench}.`);
-  if (!meetsGoal(figure) && !missed) {
-    throw new Error(`${name} misses its goal. Explain why under \`missed\` in test/bench/goals.yaml.`);
-  }
-  return figure;
+function keyRow({ what, bench, result, compared = '' }: KeyFigure, goals: readonly Goal[], results: Results): string[] {
+  const filled = (text: string): string => {
+    let isMeasured = true;
+    const cell = text.replaceAll(/\{(\w+)\}/g, (_, name: string) => {
+      // A misspelled name would otherwise stay unmeasured for good.
+      if (!goals.some((goal) => goal.bench === bench && name in goal.figures))
+        throw new Error(`The key figure ${name} is in no goal of ${bench} in test/bench/goals.yaml.`);
+      const figure = figureOf(results, bench, name);
+      isMeasured &&= figure !== undefined;
+      return shown(figure);
+    });
+    return isMeasured ? cell : NOT_MEASURED;
+  };
+  return [what, filled(result), filled(compared)];
 }
 
-const TWO_DIGITS = new Intl.NumberFormat('en-US', { minimumSignificantDigits: 2, maximumSignificantDigits: 2 });
-const twoDigits = (value: number) => (value === 0 ? '0' : TWO_DIGITS.format(value));
-
-/** Unit → the unit that is shown from 1,000 upwards, and how many make one of it. */
-const LARGER: Readonly<Record<string, readonly [string, number]>> = {
-  ms: ['s', 1000],
-  s: ['min', 60],
-  MB: ['GB', 1000],
-};
-const UNIT_NAMES: Readonly<Record<string, string>> = { ratio: '×', '1/s': 'per second' };
-
-function quantity(value: number, unit: string): string {
-  const [larger, divisor] = LARGER[unit] ?? [];
-  if (larger && divisor && value >= 1000) return quantity(value / divisor, larger);
-  return `${twoDigits(value)} ${UNIT_NAMES[unit] ?? unit}`.trim();
+function fleetRow({ what, bench, figure: name, nodes }: FleetCost, results: Results): string[] {
+  const figure = figureOf(results, bench, name);
+  if (figure === undefined) return [what, NOT_MEASURED, '', code(bench)];
+  if (nodes === undefined) return [what, quantity(FLEET_NODES / figure.value, 's'), shown(figure), code(bench)];
+  const measured = `${shown(figure)} ${nodes === 1 ? 'per node' : `for ${nodes.toLocaleString('en-US')} nodes`}`;
+  return [what, quantity((figure.value * FLEET_NODES) / nodes, figure.unit), measured, code(bench)];
 }
 
-function runs({ runs, rounds, spread, unit }: KeptFigure): string {
+function goalRows({ what, bench, figures, missed }: Goal, results: Results): string[][] {
+  return Object.entries(figures).map(([name, label], index) => {
+    const figure = figureOf(results, bench, name);
+    if (figure && !meetsGoal(figure) && !missed) {
+      throw new Error(`${name} misses its goal. Explain why under \`missed\` in test/bench/goals.yaml.`);
+    }
+    return [index === 0 ? what : '', label, shown(figure), figure ? runs(figure) : '', index === 0 ? code(bench) : ''];
+  });
+}
+
+function figureOf(results: Results, bench: string, name: string): KeptFigure | undefined {
+  return results[bench]?.find((one) => one.name === name);
+}
+
+function shown(figure: KeptFigure | undefined): string {
+  return figure ? quantity(figure.value, figure.unit, figure.goal) : NOT_MEASURED;
+}
+
+function runs({ runs, rounds, spread, unit, goal }: KeptFigure): string {
   const range =
-    Array.isArray(spread) && runs !== 1 ? ` (${spread.map((end) => quantity(end, unit)).join(' to ')})` : '';
+    Array.isArray(spread) && runs !== 1 ? ` (${spread.map((end) => quantity(end, unit, goal)).join(' to ')})` : '';
   return `${runs ?? rounds ?? ''}${range}`.trim();
 }

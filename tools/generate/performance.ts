@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT } from '../bootstrap/paths.mjs';
 import { writePage } from './markdown.ts';
-import { type Goal, performancePage } from './performance-page.ts';
+import { type Goals, performancePage } from './performance-page.ts';
 
 const RESULTS = join(ROOT, 'test/bench/results');
 
@@ -13,6 +13,6 @@ const results = Object.fromEntries(
     .filter((file) => file.endsWith('.json'))
     .map((file) => [basename(file, '.json'), JSON.parse(readFileSync(join(RESULTS, file), 'utf8'))]),
 );
-const file: { goals: Goal[]; not_measured: string } = parse(readFileSync(join(ROOT, 'test/bench/goals.yaml'), 'utf8'));
+const file: Goals = parse(readFileSync(join(ROOT, 'test/bench/goals.yaml'), 'utf8'));
 
-writePage('performance.md', performancePage(file.goals, results, file.not_measured));
+writePage('performance.md', performancePage(file, results));

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { DrivenUpgrade } from '@hoodcloud/agent/testing/upgrade/drive-upgrade';
+import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
-import { bundleForHost } from '@hoodcloud/testkit/host-lab/bundle-for-host';
 import type { LiveNode, Release } from './live-node.ts';
 
 const DRIVER = fileURLToPath(new URL('../../../packages/agent/src/testing/upgrade/drive-upgrade.ts', import.meta.url));
@@ -21,8 +21,9 @@ export class AgentOnNode {
     this.#node = node;
   }
 
-  static async install(node: Upgradable): Promise<AgentOnNode> {
-    await bundleForHost(node.host, DRIVER, PROGRAM);
+  /** @param driver the bundled driver of another release */
+  static async install(node: Upgradable, driver?: Buffer): Promise<AgentOnNode> {
+    await node.host.writeFile(PROGRAM, driver ?? (await bundledProgram(DRIVER)));
     await node.host.writeFile(AGENT_ON_HOST.config, JSON.stringify(node.agentConfig));
     await node.host.must('mkdir', '-p', AGENT_ON_HOST.stateDir);
     return new AgentOnNode(node);

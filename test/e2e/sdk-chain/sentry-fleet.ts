@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { SdkBinary } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import type { ChainParameters } from '@hoodcloud/testkit/chains/sdk-chain-network';
 import { until } from '@hoodcloud/testkit/until';
 import type { FleetNode } from '../cometbft-fleet.ts';
 import { type SdkFleet, startSdkFleet } from './sdk-fleet.ts';
@@ -17,9 +18,9 @@ const LAYOUT = [
 ];
 
 /** A validator behind two sentries, and an RPC node, among three validators of other operators. */
-export function startSentryFleet(prefix: string): Promise<SdkFleet> {
+export function startSentryFleet(prefix: string, parameters: ChainParameters = {}): Promise<SdkFleet> {
   const profile = { node_types: ['validator', 'sentry', 'rpc'], watch: { governance: { poll_seconds: 1 } } };
-  return startSdkFleet(prefix, profile, LAYOUT);
+  return startSdkFleet(prefix, profile, LAYOUT, parameters);
 }
 
 /** Lets the paused chain run into the fork. The other operators restart their validators when these halt. */
