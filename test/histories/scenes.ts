@@ -24,6 +24,12 @@ export const HISTORY_SCENES: Readonly<Record<string, HistoryScene>> = {
   'rolling-in-two-batches': async (lab) => run(lab, await lab.scene(2, { batch_size: 1 }), 'completed'),
   'canary-with-observation': async (lab) =>
     run(lab, await lab.scene(2, { strategy: 'canary', health_wait_ms: 300 }), 'completed'),
+  'large-and-scheduled': async (lab) => {
+    // From 50 nodes on, a rollout gathers its wake-ups.
+    const scene = await lab.scene(60, { start_at: new Date(Date.now() + 15_000), offline_policy: 'skip' });
+    for (const nodeId of scene.nodes.slice(1)) await lab.setSilent(nodeId, true);
+    return run(lab, scene, 'completed');
+  },
   'agent-undid-it': async (lab) => {
     lab.script.agent = () => ({ outcome: 'rolled_back', error: 'it panics' });
     return run(lab, await lab.scene(1), 'paused');

@@ -21,8 +21,14 @@ export interface NodeOffer extends NodeToRun {
 export type RolloutAnswer =
   | { readonly kind: 'resolve_targets' }
   | { readonly kind: 'run'; readonly nodes: readonly NodeOffer[] }
-  /** @property gatherMs the delay after a wake-up, so that many finishing nodes cause only one evaluation */
-  | { readonly kind: 'wait'; readonly forMs: number | null; readonly gatherMs: number }
+  | {
+      readonly kind: 'wait';
+      readonly forMs: number | null;
+      /** The delay after a wake-up, so that many finishing nodes cause only one evaluation. It ends with `forMs`. */
+      readonly afterWakeMs?: number;
+      /** Only in histories of 0.2.0 and before: a delay after every wait, however that ended. */
+      readonly gatherMs?: number;
+    }
   | { readonly kind: 'roll_back'; readonly reason: Reason }
   | { readonly kind: 'finish'; readonly status: RolloutStatus; readonly reason: Reason };
 

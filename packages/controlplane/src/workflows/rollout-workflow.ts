@@ -14,7 +14,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { ProfileDatabaseStep, ProfileEveryRow } from './activity-profiles.ts';
-import type { ControlSignal, NodeOffer, RolloutActivities, SignalledControl } from './activity-types.ts';
+import type { ControlSignal, NodeOffer, RolloutActivities, RolloutAnswer, SignalledControl } from './activity-types.ts';
 import { incurable } from './incurable-error.ts';
 import { nodeSearchAttributes } from './search-attributes.ts';
 import { onNewBuild } from './versioning-behavior.ts';
@@ -57,8 +57,7 @@ export async function RolloutWorkflow(input: RolloutInput): Promise<string> {
       }
       case 'wait':
         if (workflowInfo().historyLength > MAX_HISTORY_EVENTS) return continueWith(rolloutId, inbox.byHand);
-        await sleepUntilWoken(inbox, answer.forMs);
-        if (answer.gatherMs > 0) await sleep(answer.gatherMs);
+        await wait(inbox, answer);
         break;
     }
   }
@@ -104,9 +103,14 @@ function continueWith(rolloutId: string, controlsByHand: readonly SignalledContr
   return continueAsNew<typeof RolloutWorkflow>({ version: 1, rolloutId, controlsByHand: [...controlsByHand] });
 }
 
-async function sleepUntilWoken(inbox: Inbox, forMs: number | null): Promise<void> {
+/** The answer alone decides which timers start, so that histories with the answers of earlier releases still replay. */
+async function wait(inbox: Inbox, answer: Extract<RolloutAnswer, { kind: 'wait' }>): Promise<void> {
+  const { forMs, afterWakeMs = 0, gatherMs = 0 } = answer;
+  const endsAt = Date.now() + (forMs ?? Number.POSITIVE_INFINITY);
   if (forMs === null) await condition(() => inbox.woken);
   else await condition(() => inbox.woken, Math.max(forMs, 1));
+  if (gatherMs > 0) await sleep(gatherMs);
+  if (afterWakeMs > 0 && inbox.woken) await sleep(Math.max(1, Math.min(afterWakeMs, endsAt - Date.now())));
 }
 
 /** Starts a node's workflow; one that runs already is left alone (one run at a time makes a second offer harmless). */

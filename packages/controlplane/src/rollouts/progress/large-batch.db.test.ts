@@ -15,7 +15,6 @@ import { preCheckNode, sendUpgradeCommand, updateNodeBinaryVersion } from '../..
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { takeDueHeartbeats } from '../attempt/activity-heartbeats.ts';
 import { loadFactsOfStart } from '../snapshot/load-node-facts.ts';
-import { updateRolloutProgress } from './rollout-progress.ts';
 
 const renderer = new GoTemplateRenderer();
 const sources = { chains: new ChainFiles(() => '/nonexistent'), renderConfigs: renderForNodes(renderer) };
@@ -59,16 +58,6 @@ async function obeyed(ref: AttemptRef, operation: 'UPGRADE' | 'CONFIRM'): Promis
   await recordResult(database.db, ref.nodeId, create(CommandResultSchema, result));
   return commandId;
 }
-
-it('a large rollout is evaluated at its start time, and not a pause later', async () => {
-  const start_at = new Date(Date.now() + 3_600_000);
-  const [first] = await batchOf(500, { start_at });
-  const leftMs = start_at.getTime() - Date.now();
-  const answer = await updateRolloutProgress(database.db, sources, first?.rolloutId ?? '', []);
-  if (answer.kind !== 'wait') throw new Error(`the rollout does not wait: ${answer.kind}`);
-  expect(answer.gatherMs).toBe(100);
-  expect((answer.forMs ?? Number.NaN) + answer.gatherMs).toBeLessThanOrEqual(leftMs + 1);
-});
 
 it('starts more nodes with configs at once than the worker has connections', async () => {
   const { db, pool } = database;

@@ -1,7 +1,7 @@
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { acceptsLateNodes } from '@hoodcloud/domain/rollout/batching/batch-plan';
-import { NEXT_WAVE_MS } from '@hoodcloud/domain/rollout/batching/wave';
+import { gatherTimeMs, nextWaveMs } from '@hoodcloud/domain/rollout/batching/wave';
 import { controlReason } from '@hoodcloud/domain/rollout/decide/active-pause';
 import { startsTogether } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { decideNext } from '@hoodcloud/domain/rollout/decide/decide-next';
@@ -72,9 +72,9 @@ export async function updateRolloutProgress(
         ? { ...decision, nodes: decision.nodes.filter(({ nodeId }) => !commanded.has(nodeId)) }
         : decision;
     await rememberDecision(tx, rollout.id, rest, now);
-    const answer = answerOf(rollout, rest, now);
+    const answer = await answerOf(tx, rollout, rest, now);
     // Commands go out at the commit, so their workflows are left to the evaluation that follows a `run` at once.
-    return startsTogether(snapshot.rollout) && commanded.size === 0 ? withTakeovers(tx, rollout.id, answer) : answer;
+    return startsTogether(snapshot.rollout) && commanded.size === 0 ? withTakeovers(tx, rollout, answer) : answer;
   });
 }
 
@@ -84,7 +84,7 @@ async function observeFollower(tx: Db, rollout: RolloutRow, chains: ChainFiles):
   const decision = await nameNodesOf(tx, decideNext(await snapshotOf(tx, rollout.id, chains, now), now));
   if (decision.kind === 'finish') await updateSummary(tx, rollout, decision.reason);
   await rememberDecision(tx, rollout.id, decision, now);
-  return answerOf(rollout, decision, now);
+  return answerOf(tx, rollout, decision, now);
 }
 
 /**
@@ -168,44 +168,40 @@ async function rememberDecision(db: Db, rolloutId: string, decision: RolloutDeci
   );
 }
 
-function answerOf(rollout: RolloutRow, decision: RolloutDecision, now: number): RolloutAnswer {
+async function answerOf(db: Db, rollout: RolloutRow, decision: RolloutDecision, now: number): Promise<RolloutAnswer> {
   switch (decision.kind) {
     case 'run':
       return { kind: 'run', nodes: offersOf(rollout.id, decision.nodes) };
     case 'wait':
       if (decision.reasons.some(({ code }) => code === 'targets_unresolved')) return { kind: 'resolve_targets' };
-      return waitUntil(decision.until, rollout, now);
+      return waitUntil(db, decision.until, rollout, now);
     case 'pause':
-      return waitUntil(null, rollout, now);
+      return waitUntil(db, null, rollout, now);
     default:
       return decision;
   }
 }
 
-/** The workflow also gathers wake-ups after its timer. That time is taken off, so that a scheduled start is not late. */
-function waitUntil(until: number | null, { total_nodes, start_at }: RolloutRow, now: number): RolloutAnswer {
-  const gatherMs = gatherTimeMs(total_nodes);
-  if (until === null) return { kind: 'wait', forMs: null, gatherMs };
-  const leftMs = Math.max(0, until - now);
-  if (until !== start_at?.getTime()) return { kind: 'wait', forMs: leftMs, gatherMs };
-  return { kind: 'wait', forMs: Math.max(0, leftMs - gatherMs), gatherMs: Math.min(gatherMs, leftMs) };
+/** The wait is counted from the end of the evaluation, which takes long in a large rollout. */
+async function waitUntil(db: Db, until: number | null, rollout: RolloutRow, decidedAt: number): Promise<RolloutAnswer> {
+  const afterWakeMs = gatherTimeMs(rollout.total_nodes);
+  if (until === null) return { kind: 'wait', forMs: null, afterWakeMs };
+  const now = await databaseNow(db);
+  // A rollout that polls must not be evaluated without a pause when the database is slow.
+  const restMs = Math.min(now - decidedAt, afterWakeMs);
+  return { kind: 'wait', forMs: Math.max(until - now, restMs), afterWakeMs };
 }
 
 /** Adds the attempts that wait for a workflow. They are in flight, so they get one whatever the controls say. */
-async function withTakeovers(tx: Db, rolloutId: string, answer: RolloutAnswer): Promise<RolloutAnswer> {
+async function withTakeovers(tx: Db, rollout: RolloutRow, answer: RolloutAnswer): Promise<RolloutAnswer> {
   if (answer.kind !== 'run' && answer.kind !== 'wait') return answer;
-  const { offered, areDue } = await offerTakeovers(tx, rolloutId);
-  const nodes = offersOf(rolloutId, offered);
+  const { offered, areDue } = await offerTakeovers(tx, rollout.id);
+  const nodes = offersOf(rollout.id, offered);
   if (answer.kind === 'run') return { kind: 'run', nodes: [...answer.nodes, ...nodes] };
   if (nodes.length > 0) return { kind: 'run', nodes };
-  return areDue ? { ...answer, forMs: earliest(answer.forMs, NEXT_WAVE_MS) } : answer;
+  return areDue ? { ...answer, forMs: earliest(answer.forMs, nextWaveMs(rollout.total_nodes)) } : answer;
 }
 
 function offersOf(rolloutId: string, nodes: readonly NodeToRun[]): NodeOffer[] {
   return nodes.map((node) => ({ ...node, attemptId: attemptId(rolloutId, node.nodeId, node.attempt) }));
-}
-
-/** An evaluation scans every row, so large rollouts are evaluated less often: at most every 2 s for 10,000 nodes. */
-function gatherTimeMs(nodes: number): number {
-  return nodes < 50 ? 0 : Math.min(2_000, Math.ceil(nodes / 5));
 }

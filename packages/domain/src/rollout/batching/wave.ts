@@ -7,8 +7,15 @@ const FIRST_WAVE = 100;
 /** Temporal can repeat the starts of this period before an offer expires, even at half the pace. */
 export const PACE_MS = OFFER_AGAIN_AFTER_MS / 2;
 
+/** An evaluation scans every row, so large rollouts are evaluated less often: at most every 2 s for 10,000 nodes. */
+export function gatherTimeMs(nodes: number): number {
+  return nodes < 50 ? 0 : Math.min(2_000, Math.ceil(nodes / 5));
+}
+
 /** A node that starts does not wake the rollout, so it polls at this interval in milliseconds during a wave. */
-export const NEXT_WAVE_MS = 1_000;
+export function nextWaveMs(nodes: number): number {
+  return Math.max(1_000, 1.5 * gatherTimeMs(nodes));
+}
 
 /**
  * How many more nodes of a batch may be offered now. A large batch is offered in waves that Temporal can handle, since

@@ -1,6 +1,6 @@
 import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
 import { isEndedRollout } from '../../state/rollout-status.ts';
-import { NEXT_WAVE_MS, roomInWave } from '../batching/wave.ts';
+import { nextWaveMs, roomInWave } from '../batching/wave.ts';
 import { regressionPause } from '../gates/chain-gates.ts';
 import { purposeOf, type StartCandidate } from '../gates/start-gate.ts';
 import { type GateSelection, selectStarts } from '../gates/start-gates.ts';
@@ -55,7 +55,9 @@ function takeTurn(context: DecisionContext, retries: GateSelection): Turn {
   const rows = startable(context, (row) => row.status === 'pending' && row.batchIndex === batch);
   const candidates = rows.map((row): StartCandidate => ({ row, purpose: 'first' }));
   const room = roomInWave(context.snapshot.nodes, context.now);
-  if (room === 0 && rows.length > 0) return { verdict, selection: { ...NOTHING, until: context.now + NEXT_WAVE_MS } };
+  if (room === 0 && rows.length > 0) {
+    return { verdict, selection: { ...NOTHING, until: context.now + nextWaveMs(context.snapshot.nodes.length) } };
+  }
   return { verdict, selection: selectStarts(candidates, context, retries.chosen, room) };
 }
 
