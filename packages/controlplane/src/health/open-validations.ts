@@ -79,7 +79,8 @@ async function pageAfter(
     select v.id, v.node_id as "nodeId", n.name as "nodeName", v.rollout_id as "rolloutId",
            v.attempt_id as "attemptId", v.workflow_id as "workflowId", n.chain_profile_id as "chainProfileId",
            v.binary_name as "binaryName", v.expected_checksum as "expectedChecksum", v.health_wait_ms as "healthWaitMs",
-           extract(epoch from v.since)::float8 * 1000 as since, n.state as "nodeState", s.id as "sessionId",
+           extract(epoch from v.since)::float8 * 1000 as since, n.state as "nodeState",
+           (select s.id from agent_sessions s where s.node_id = v.node_id and s.ended_at is null) as "sessionId",
            c.best_height as "bestHeight", extract(epoch from c.grew_at)::float8 * 1000 as "heightGrewAt",
            c.block_interval_ms as "blockIntervalMs", v.baseline,
            extract(epoch from v.stalled_at)::float8 * 1000 as "stalledAt", rn.attempt_direction as direction,
@@ -98,7 +99,6 @@ async function pageAfter(
       -- Components that change together are judged by the riskiest of them, and 'breaking' sorts first.
       left join lateral (select min(p.migration_type) as migration_type, bool_or(p.resync) as resync
                            from rollouts p where p.leader_id = o.leader_id) host on true
-      left join agent_sessions s on s.node_id = v.node_id and s.ended_at is null
       left join chain_heights c on c.chain_profile_id = n.chain_profile_id
       left join lateral (${readingsOf(sql`h.received_at > greatest(v.since, ${oldest})`)}) r on true
      order by v.id`.execute(db);

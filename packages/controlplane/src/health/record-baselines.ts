@@ -74,9 +74,11 @@ async function withoutBaseline(db: Db): Promise<Row[]> {
       join rollouts o on o.id = v.rollout_id
       join rollout_nodes rn on rn.id = v.rollout_node_id
      cross join lateral (
-        select least(v.since, min(a.created_at)) as at from agent_commands a
-          join rollout_nodes part on part.id = a.rollout_node_id
+        select least(v.since, min(a.created_at)) as at from rollout_nodes part
           join rollout_nodes host on host.rollout_id = v.rollout_id and host.node_id = v.node_id
+         -- The offset keeps this a lookup. With stale statistics a join scans all commands for every check.
+         cross join lateral (select operation, attempt_id, created_at from agent_commands
+                              where rollout_node_id = part.id offset 0) a
          where part.node_id = v.node_id and part.rollout_id = any(host.host_rollout_ids || host.rollout_id)
            and a.operation = 'UPGRADE'
            and (a.attempt_id = v.attempt_id or a.created_at > v.since - interval '15 minutes'

@@ -55,13 +55,15 @@ export async function storeHosts(tx: Db, arrivals: readonly NodeHello[]): Promis
     label: hello.host === '' ? {} : { host: storableText(hello.host, 500) },
   }));
   // An operator's own `host` label wins. Rows that would not change are not written, for the sake of reconnect storms.
+  // The limit tells the planner how many rows there are, so that a few nodes are looked up instead of scanned for.
   await sql`
     update nodes n
        set platform = coalesce(h.platform, n.platform), agent_capabilities = h.capabilities, labels = h.label || n.labels,
            observe_only = h.observe_only, agent_version = h.version, agent_checksum = h.checksum
-      from jsonb_to_recordset(${storableJson(hosts)}::jsonb)
-           as h(id uuid, platform text, capabilities text[], label jsonb, observe_only boolean, version text, checksum text)
-     where n.id = any(${hosts.map(({ id }) => id)}::uuid[]) and n.id = h.id
+      from (select * from jsonb_to_recordset(${storableJson(hosts)}::jsonb)
+            as h(id uuid, platform text, capabilities text[], label jsonb, observe_only boolean, version text, checksum text)
+             limit ${hosts.length}) h
+     where n.id = h.id
        and (n.platform, n.agent_capabilities, n.labels, n.observe_only, n.agent_version, n.agent_checksum)
            is distinct from (coalesce(h.platform, n.platform), h.capabilities, h.label || n.labels, h.observe_only,
                              h.version, h.checksum)`.execute(tx);

@@ -29,11 +29,12 @@ export async function lockPhases(tx: Db, commands: readonly OpenCommand[]): Prom
 /** By id of the rollout's node. */
 export async function writePhases(tx: Db, phases: ReadonlyMap<string, UpgradePhase>): Promise<void> {
   const rows = [...phases].map(([id, phase]) => ({ id, phase }));
+  // The limit tells the planner how many rows there are, so that a few are looked up instead of scanned for.
   await sql`
     update rollout_nodes r
        set upgrade_phase = p.phase, phase_changed_at = clock_timestamp(), updated_at = now()
-      from jsonb_to_recordset(${storableJson(rows)}::jsonb) as p(id uuid, phase text)
-     where r.id = p.id and r.id = any(${[...phases.keys()]}::uuid[])`.execute(tx);
+      from (select * from jsonb_to_recordset(${storableJson(rows)}::jsonb) as p(id uuid, phase text) limit ${phases.size}) p
+     where r.id = p.id`.execute(tx);
 }
 
 /** Stores what attempts cost their validators. A row that is locked is left for the next time. */
