@@ -1,6 +1,7 @@
 import { create } from '@bufbuild/protobuf';
 import { CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
+import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { countedDatabase } from '@hoodcloud/testkit/counted-database';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
@@ -9,6 +10,7 @@ import { quadraticStatements } from '@hoodcloud/testkit/query-plans';
 import { checksumOf, insertPolicy, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findCommand } from '../../commands/attempt-commands.ts';
+import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { recordResult } from '../../gateway/messages/record-result.ts';
 import { findValidation } from '../../health-checks/attempt-checks.ts';
 import { awaitedEnd } from '../../temporal/awaited-rows.ts';
@@ -130,6 +132,24 @@ describe('the release of a staged all_at_once rollout', () => {
     expect(await recordOf(together.ref(1))).toEqual(expected);
     expect(await recordOf(together.ref(0))).toEqual(expected);
     expect(await commanded(together.id)).toEqual(together.nodeIds);
+  });
+
+  it('gives each node its own attempt, version and config checksums, although nodes share what is alike', async () => {
+    const edit = { path: '/etc/c.toml', format: 'toml', keys: [] };
+    const { id, nodeIds, ref } = await staged(4, { release_spec: JSON.stringify({ config_edits: [edit] }) });
+    await query(`update node_config_state set binary_version = 'v0.9.0' where node_id = $1`, nodeIds[1]);
+    const written = { [edit.path]: checksumOf('c') };
+    await query('update node_config_state set config_hashes = $2 where node_id = $1', nodeIds[2], written);
+    await query(`update nodes set agent_capabilities = $2 where id = any($1)`, nodeIds, AGENT_CAPABILITIES);
+    await evaluate(id);
+    const commands = await query('select payload from agent_commands where rollout_id = $1 order by node_id', id);
+    const payloads = commands.map(({ payload }) => decodeUpgradePayload(payload));
+    expect(payloads.map((one) => [one.attemptId, one.sourceVersion, one.configEdits[0]?.lastWrittenChecksum])).toEqual([
+      [attemptIdOf(ref(0)), 'v1.0.0', ''],
+      [attemptIdOf(ref(1)), 'v0.9.0', ''],
+      [attemptIdOf(ref(2)), 'v1.0.0', checksumOf('c')],
+      [attemptIdOf(ref(3)), 'v1.0.0', ''],
+    ]);
   });
 
   it('stays within max_in_flight and the quorum', async () => {

@@ -8,12 +8,12 @@ import { sql } from 'kysely';
 import { type Db, databaseNow } from '../../db/database.ts';
 import { enterMaintenance } from '../../nodes/node-transition.ts';
 import { DECISION, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
-import { lockRolloutNodes, type RolloutRow } from '../store/rollout-row.ts';
+import type { RolloutRow } from '../store/rollout-row.ts';
 import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
 import { beginAttempts, isNodeTaken } from './begin-attempts.ts';
 import { skipReasonOf } from './pre-check-node.ts';
 import { lockLimits } from './reserve-start.ts';
-import { writeCommands } from './write-commands.ts';
+import { COMMAND_COLUMNS, writeCommands } from './write-commands.ts';
 
 /** Bounds a transaction, which controls wait for. The next evaluation follows at once and starts the next nodes. */
 const MOST_NODES = 10_000;
@@ -81,7 +81,14 @@ async function command(
   const why = reason('batch_started', { batch });
   const first = { status: 'pending', attempt_direction: 'upgrade' } as const;
   await beginAttempts(tx, rollout, nodeIds, { ...first, reason: why, awaitsWorkflow: true });
-  const rows = await lockRolloutNodes(tx, rollout.id, nodeIds);
+  // The update has locked them.
+  const rows = await tx
+    .selectFrom('rollout_nodes')
+    .select(COMMAND_COLUMNS)
+    .where('rollout_id', '=', rollout.id)
+    .where('node_id', '=', sql<string>`any(${nodeIds}::uuid[])`)
+    .orderBy('node_id')
+    .execute();
   if (rows.some(({ status }) => status !== 'in_progress')) return false;
   await writeCommands(tx, sources, 'UPGRADE', rollout, rows);
   // Last, because heartbeats wait for the nodes' rows from here to the commit.

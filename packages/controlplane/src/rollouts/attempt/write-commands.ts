@@ -1,4 +1,5 @@
 import { DataRestore } from '@hoodcloud/contracts/wire/agent-v1';
+import { withAttemptId } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { DEFAULT_CHECKPOINT_MS } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { type AgentOperation, attemptId } from '@hoodcloud/domain/state/agent-operation';
@@ -23,8 +24,27 @@ const RESTORE_ON_WIRE = {
   never: DataRestore.NEVER,
 } as const;
 
+/** The columns of a node's row that its command is written from. */
+export const COMMAND_COLUMNS = [
+  'id',
+  'node_id',
+  'status',
+  'attempt_count',
+  'attempt_direction',
+  'rollback_restore',
+  'target_artifact',
+  'previous_version',
+  'previous_binary_url',
+  'previous_checksum',
+  'previous_artifact_member',
+  'previous_artifact_contents',
+  'previous_installed_checksum',
+] as const;
+type CommandRow = Pick<RolloutNodeRow, (typeof COMMAND_COLUMNS)[number]>;
+const PAYLOAD_COLUMNS = COMMAND_COLUMNS.filter((column) => column !== 'id' && column !== 'node_id');
+
 /** A confirmation is awaited only if it may run hooks. */
-export function isAwaited(operation: AgentOperation, rollout: RolloutRow, row: RolloutNodeRow): boolean {
+export function isAwaited(operation: AgentOperation, rollout: RolloutRow, row: CommandRow): boolean {
   if (operation !== 'CONFIRM') return false;
   const hooks = storedHooks(rollout);
   return confirmationRunsSteps(row.attempt_direction === 'upgrade' ? hooks : rollbackHooks(hooks, AGENT_CAPABILITIES));
@@ -39,7 +59,7 @@ export async function writeCommands(
   sources: TargetSources,
   operation: AgentOperation,
   rollout: RolloutRow,
-  rows: readonly RolloutNodeRow[],
+  rows: readonly CommandRow[],
 ): Promise<QueuedCommand[]> {
   const nodeIds = rows.map(({ node_id }) => node_id);
   const settings = await loadCommandSettings(sources.chains, rollout);
@@ -48,22 +68,23 @@ export async function writeCommands(
   const lastWritten = await lastWrittenChecksums(tx, nodeIds, rollout.binary_name);
   const forks = await loadForksOfNodes(tx, rollout, nodeIds);
   const hooks = await hooksOfRollbacks(tx, rollout, rows);
+  // The payloads of most nodes differ only in the attempt's id, and building one takes longer than storing it.
+  const built = new Map<string, Buffer>();
   const commands = rows.map((row) => {
     const { node_id: nodeId } = row;
     const attempt = attemptId(rollout.id, nodeId, row.attempt_count);
-    const payload = upgradePayload({
-      attemptId: attempt,
+    const own = {
       ...(row.attempt_direction === 'rollback' &&
         row.rollback_restore !== null && { restoreData: RESTORE_ON_WIRE[row.rollback_restore] }),
-      operation,
-      rollout,
-      row,
-      ...settings,
       ...(changes?.get(nodeId) ?? { configs: [] }),
       lastWritten: lastWritten.get(nodeId) ?? {},
       rollbackHooks: hooks.get(nodeId) ?? [],
       fork: forks.get(nodeId) ?? null,
-    });
+    };
+    const key = own.configs.length > 0 ? nodeId : JSON.stringify([own, PAYLOAD_COLUMNS.map((column) => row[column])]);
+    const alike = built.get(key) ?? upgradePayload({ attemptId: '', operation, rollout, row, ...settings, ...own });
+    built.set(key, alike);
+    const payload = withAttemptId(attempt, alike);
     return {
       nodeId,
       rolloutNodeId: row.id,
@@ -86,7 +107,7 @@ export async function writeCommands(
 async function hooksOfRollbacks(
   tx: Db,
   rollout: RolloutRow,
-  rows: readonly RolloutNodeRow[],
+  rows: readonly CommandRow[],
 ): Promise<Map<string, VendorHook[]>> {
   const hooks = storedHooks(rollout);
   const ids = rows.filter((row) => row.attempt_direction === 'rollback').map(({ node_id }) => node_id);
@@ -104,7 +125,7 @@ async function changesFor(
   tx: Db,
   sources: TargetSources,
   rollout: RolloutRow,
-  rows: readonly RolloutNodeRow[],
+  rows: readonly CommandRow[],
 ): Promise<Map<string, AttemptChanges>> {
   const changes = new Map<string, AttemptChanges>();
   const upgraded: string[] = [];
