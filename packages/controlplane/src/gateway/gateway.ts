@@ -103,7 +103,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   identity?.update(tls, server.address);
   const renewPresence = presenceRenewal(db, parts.gatewayId);
   const renew = async () => {
-    await renewPresence(fleet.reconnectWindowMs());
+    await renewPresence(fleet.returnTimeMs());
     await identity?.publish(db);
   };
   // Like the count above, this must not stop a gateway that starts before Postgres; the timer tries again.

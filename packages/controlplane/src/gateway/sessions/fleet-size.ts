@@ -6,7 +6,12 @@ import { countAgents } from '../../nodes/agent-session-store.ts';
 const RECONNECTS_PER_SECOND = 10_000 / 60;
 /** Even a small fleet gets some jitter. */
 const SHORTEST_MS = 1_000;
-const LONGEST_MS = 10 * 60_000;
+/**
+ * A larger fleet has more gateways, and only the agents of a lost one reconnect. A gateway that still gets too many
+ * sends them away for another window.
+ */
+const LONGEST_WINDOW_MS = 60_000;
+const LONGEST_RETURN_MS = 10 * 60_000;
 
 /**
  * A periodically refreshed count of agents, which sizes the reconnect window. It includes disconnected agents, because
@@ -33,10 +38,22 @@ export class FleetSize {
   reconnectWindowMs(): number {
     return reconnectWindowMs(this.#agents);
   }
+
+  returnTimeMs(): number {
+    return returnTimeMs(this.#agents);
+  }
 }
 
 /** The window in which a disconnected agent picks a random time to reconnect. It grows with the fleet. */
 export function reconnectWindowMs(agents: number): number {
-  const window = Math.ceil((agents / RECONNECTS_PER_SECOND) * 1000);
-  return Math.min(LONGEST_MS, Math.max(SHORTEST_MS, window));
+  return Math.min(LONGEST_WINDOW_MS, returnTimeMs(agents));
+}
+
+/**
+ * How long a single gateway would take to admit the whole fleet. Silence is excused for this long, which also covers
+ * the windows that gateways of earlier releases gave.
+ */
+export function returnTimeMs(agents: number): number {
+  const ms = Math.ceil((agents / RECONNECTS_PER_SECOND) * 1000);
+  return Math.min(LONGEST_RETURN_MS, Math.max(SHORTEST_MS, ms));
 }
