@@ -166,16 +166,19 @@ goals:
       node_workflows_ratio_to_bare_1000: relative to a Temporal workflow of eight empty steps, Temporal on Postgres
     missed: |
       In percent of one core: Temporal and its databases 82, worker 55, our database 23, reconciler 11, gateway 10. At the
-      pace that Temporal sets, only three or four nodes share a transaction.
+      pace that Temporal sets, only three or four nodes share a transaction. Gathering longer would halve the statements,
+      but a node holds one of the worker's 100 workflow tasks meanwhile, which would limit faster machines. Our database,
+      reconciler and gateway alone are a quarter of the CPU, so the goal is out of reach while all share two cores.
   - what: "Staged `all_at_once`, from its start time until 10,000 simulated agents have their command"
     bench: deadline
-    goal: ≤ 10 s
+    goal: ≤ 1.4 × one insert
     figures:
       staged_all_commanded_10000: time
       staged_ratio_to_one_insert_10000: relative to one insert of the commands
     missed: |
-      The evaluation begins within a second, its transaction takes about 4.3 s on one core, and delivery takes the rest.
-      Fix: a cheaper transaction. Most of it is index and foreign key work for 30,000 rows and 20,000 events.
+      The release is one transaction, and delivery begins after it. Of its CPU time, Postgres has two thirds: the insert of
+      the commands, which the baseline has too, 28%, the rollout's rows 27%, 20,000 events 21%, the nodes 10% and reads 14%.
+      Fix: commit in several parts, so that delivery overlaps the rest. Each part costs another evaluation.
   - what: "Unstaged `all_at_once` until 10,000 simulated agents have their command"
     bench: workflows
     goal: ≤ 1.25 × bare
@@ -227,17 +230,17 @@ goals:
       heartbeat_rows_per_second: one gateway, three rows per heartbeat
   - what: Planning and creating a rollout
     bench: plan
-    goal: ≤ 0.6 s and ≤ 5 s
+    goal: ≤ 1.4 × bare SQL for 10,000 nodes
     figures:
       plan_and_create_10000: 10,000 nodes
       plan_and_create_ratio_to_bare_10000: relative to bare SQL
       plan_and_create_100000: 100,000 nodes
       plan_and_create_ratio_to_bare_100000: relative to bare SQL
     missed: |
-      Plan, creation and resolution each read the targets once. The insert of the target rows is the largest part, and
-      foreign key checks are about half of it; omitting `on conflict` or sorting the rows gains nothing. Postgres sorts the
-      targets to group them, probably because it overestimates the groups of columns that are always null. The bare statements
-      alone take 0.43 s and 4.7 s.
+      Plan, creation and resolution are separate requests, possibly days apart, so each must read and evaluate the targets.
+      In percent of the CPU time: the insert of the target rows 38, which the baseline has too, the three reads 19, other
+      statements 9, and Node 35, of which the plan's response schema has 5. The baseline is a third of the total. Omitting
+      `on conflict`, sorting the rows, hashing the groups and aggregating text instead of JSON gain nothing.
   - what: First API page of a 10,000-node rollout
     bench: plan
     goal: ≤ 50 ms
