@@ -77,12 +77,13 @@ export interface OpenedRollback extends Pick<LocalRollback, 'preview' | 'rollBac
  */
 export async function openLocalRollback(config: AgentConfig): Promise<OpenedRollback> {
   if (await isAgentRunning(config.state_dir)) return new SocketClient(config.state_dir);
+  const shared = sharedByAdapters(); // so that the rollback does not hash again what its preview has
   return {
     by: 'command',
     // Without the lock nothing may be created or quarantined: an agent may be starting.
     preview: (...asked) => {
       const store = AttemptStore.look(config.state_dir, () => undefined);
-      return rollbackInThisProcess(config, store, log()).hand.preview(...asked);
+      return rollbackInThisProcess(config, shared, store, log()).hand.preview(...asked);
     },
     rollBack: async (binaryName, agreed, onProgress) => {
       const lock = await lockAgent(config.state_dir);
@@ -96,7 +97,7 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
       const rotation = needsDrain(config, binaryName) ? await standInForAgent(config, logger) : undefined;
       try {
         const store = await AttemptStore.open(config.state_dir, logQuarantine(logger));
-        const { hand, prepare } = rollbackInThisProcess(config, store, logger, rotation);
+        const { hand, prepare } = rollbackInThisProcess(config, shared, store, logger, rotation);
         await prepare();
         const result = await hand.rollBack(binaryName, agreed, onProgress);
         const step = { actionIndex: 0, action: 'drain_node', progressPct: 100, phase: 'VERIFYING' } as const;
@@ -116,11 +117,11 @@ function log(): Logger {
 
 function rollbackInThisProcess(
   config: AgentConfig,
+  shared: ReturnType<typeof sharedByAdapters>,
   store: AttemptStore,
   log: Logger,
   rotation?: Rotation,
 ): { hand: LocalRollback; prepare: () => Promise<void> } {
-  const shared = sharedByAdapters();
   const components = config.components.map((component) => ({
     ...componentFor(config, component, shared),
     checkpoints: checkpointsFor(config, component),

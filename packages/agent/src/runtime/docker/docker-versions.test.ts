@@ -43,6 +43,7 @@ async function engineOf(release: Release): Promise<Engine> {
     };
     if (path === '/containers/node/json') asked.push(version);
     if (path === '/_ping') pings += 1;
+    response.setHeader('server', release.podman ? `Libpod/${release.podman} (linux)` : 'Docker/28.0.0 (linux)');
     response.writeHead(accepted ? 200 : 400, { 'content-type': 'application/json', 'api-version': release.api });
     response.end(JSON.stringify(answers[path] ?? {}));
   });
@@ -93,6 +94,12 @@ it('uses the oldest API of an engine that has dropped ours', async () => {
   const { engine, asked } = await engineOf({ api: '1.70', oldestApi: '1.55' });
   await engine.container('node');
   expect(asked).toEqual(['1.55']);
+});
+
+it('tells Docker from Podman without asking for its version', async () => {
+  const isDocker = async (release: Release) => (await engineOf(release)).engine.isDocker(AbortSignal.timeout(60_000));
+  expect(await isDocker({ api: '1.41', oldestApi: '1.12' })).toBe(true);
+  expect(await isDocker({ api: '1.41', oldestApi: '1.24', podman: '4.9.3' })).toBe(false);
 });
 
 it.each([

@@ -35,10 +35,14 @@ export async function checkRelease(
   const known = knownChecksum(artifact);
   if (known !== null && (await releaseBackupsOf(backupDirs, known)).length > 0) return [];
   const notes = await checkLayout(artifact, settings, single);
-  if (known !== null && (await findInBackups(backupDirs, known)) !== null) return notes;
-  requireUrl(artifact);
-  for (const download of [artifact, ...(artifact.files ?? []).filter(({ url }) => url !== '')]) {
-    await requireVerifiable({ download, chain: artifact, policy: settings, signal });
+  try {
+    requireUrl(artifact);
+    for (const download of [artifact, ...(artifact.files ?? []).filter(({ url }) => url !== '')]) {
+      await requireVerifiable({ download, chain: artifact, policy: settings, signal });
+    }
+  } catch (error) {
+    // A backup makes the download needless. It is looked for last, because that reads the whole binary.
+    if (known === null || (await findInBackups(backupDirs, known)) === null) throw error;
   }
   return notes;
 }

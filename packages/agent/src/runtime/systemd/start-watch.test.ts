@@ -22,6 +22,12 @@ describe('a start', () => {
     expect(evaluate.evaluate(look({}), 1000).kind).toBe('stable');
   });
 
+  it('is polled once more when its stable time ends', () => {
+    const evaluate = new StartEvaluator(500);
+    evaluate.evaluate(look({}), 1000);
+    expect([1000, 1400, 1500].map((nowMs) => evaluate.pauseMs(nowMs))).toEqual([200, 100, 200]);
+  });
+
   it('counts from the moment the unit is active', () => {
     const evaluate = new StartEvaluator(1000);
     evaluate.evaluate(look({ ActiveState: 'activating', SubState: 'start' }), 0);

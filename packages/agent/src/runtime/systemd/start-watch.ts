@@ -66,6 +66,12 @@ export class StartEvaluator {
     return nowMs - this.#sinceMs >= this.#stableMs ? { kind: 'stable' } : { kind: 'wait' };
   }
 
+  /** The time until the next poll. The last one falls on the end of the stable time. */
+  pauseMs(nowMs: number): number {
+    const leftMs = this.#stableMs - (this.#processes === undefined ? 0 : nowMs - this.#sinceMs);
+    return leftMs > 0 ? Math.min(POLL_MS, Math.ceil(leftMs)) : POLL_MS;
+  }
+
   #failure(view: UnitView, restarts: number): string | undefined {
     // reset-failed zeroed the counter, so a crash that happened before the first poll is counted too.
     if (restarts > this.#toleratedRestarts)
@@ -118,7 +124,7 @@ export async function watchStart(
     }
     if (verdict.kind === 'start_again') await options.startAgain();
     const isEarly = now.view.jobQueued && nowMs - beganMs < POLL_MS;
-    await sleep(Math.min(isEarly ? EARLY_POLL_MS : POLL_MS, options.stableMs || POLL_MS));
+    await sleep(Math.min(isEarly ? EARLY_POLL_MS : POLL_MS, evaluate.pauseMs(nowMs)));
   }
 }
 

@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 /** The last API that reports a container's chosen MAC address, as `Config.MacAddress`. */
@@ -23,7 +22,7 @@ export class ApiVersion {
   readonly #socketPath: string;
   /** The oldest API that an engine accepts, by its newest. Asking is slow: Docker runs its helper binaries to answer. */
   readonly #oldest = new Map<string, string>();
-  #pinged: { readonly newest: unknown; readonly socket: Socket; readonly atMs: number } | null = null;
+  #pinged: (Pick<IncomingMessage, 'headers' | 'socket'> & { readonly atMs: number }) | null = null;
 
   constructor(socketPath: string) {
     this.#socketPath = socketPath;
@@ -34,7 +33,7 @@ export class ApiVersion {
    * @throws the socket's error
    */
   async negotiate(signal: AbortSignal): Promise<string | undefined> {
-    const newest = await this.#newest(signal);
+    const newest = (await this.#ping(signal))['api-version'];
     if (typeof newest !== 'string' || isAtLeast(NEWEST_API, newest)) return undefined;
     const oldest = this.#oldest.get(newest) ?? JSON.parse((await this.#get('/version', signal)).body).MinAPIVersion;
     if (typeof oldest !== 'string') return `v${NEWEST_API}`;
@@ -42,13 +41,17 @@ export class ApiVersion {
     return `v${isAtLeast(NEWEST_API, oldest) ? NEWEST_API : oldest}`;
   }
 
-  async #newest(signal: AbortSignal): Promise<unknown> {
+  async isDocker(signal: AbortSignal): Promise<boolean> {
+    return String((await this.#ping(signal)).server).startsWith('Docker/');
+  }
+
+  async #ping(signal: AbortSignal): Promise<IncomingMessage['headers']> {
     const known = this.#pinged;
     if (known !== null && !known.socket.destroyed && performance.now() - known.atMs < ANSWER_KEPT_MS)
-      return known.newest;
+      return known.headers;
     const { headers, socket } = await this.#get('/_ping', signal);
-    this.#pinged = { newest: headers['api-version'], socket, atMs: performance.now() };
-    return this.#pinged.newest;
+    this.#pinged = { headers, socket, atMs: performance.now() };
+    return headers;
   }
 
   async #get(

@@ -72,6 +72,11 @@ export class DockerApi {
     }
   }
 
+  /** False for Podman, and behind a proxy that hides which engine answers. */
+  isDocker(signal: AbortSignal): Promise<boolean> {
+    return this.call("read Docker's version", signal, (_, { abortSignal }) => this.#version.isDocker(abortSignal));
+  }
+
   /** Inspects a container; null when there is none with that name or id. */
   container(nameOrId: string): Promise<ContainerView | null> {
     return this.#inspect(`the container ${nameOrId}`, (docker) => docker.getContainer(nameOrId));

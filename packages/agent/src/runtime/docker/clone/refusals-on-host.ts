@@ -15,6 +15,8 @@ export interface RefusalQuestion {
   readonly oldImage: ImageInspect | null;
   /** As in `RefusalInput`. */
   readonly writableLayerLimit?: number | null;
+  /** Saves asking for the engine's version, which is slow: Docker runs its helper binaries to answer. */
+  readonly isDocker?: boolean;
 }
 
 /**
@@ -25,11 +27,12 @@ export async function refusalsOnHost(engine: Docker, question: RefusalQuestion):
   const { container, writableLayerLimit = WRITABLE_LAYER_LIMIT } = question;
   const others = await otherContainers(engine, container.Id);
   const written = writableLayerLimit === null ? [] : await writtenFiles(engine, container.Id, writableLayerLimit);
-  return cloneRefusals({ ...question, others, written, changesRestartPolicy: await changesRestartPolicy(engine) });
+  const changesRestartPolicy = question.isDocker || (await canChangeRestartPolicy(engine));
+  return cloneRefusals({ ...question, others, written, changesRestartPolicy });
 }
 
 /** Docker always can; Podman can since 5.1. */
-async function changesRestartPolicy(engine: Docker): Promise<boolean> {
+async function canChangeRestartPolicy(engine: Docker): Promise<boolean> {
   const { Components } = (await engine.version()) as { Components?: { Name: string; Version: string }[] };
   const podman = Components?.find(({ Name }) => Name === 'Podman Engine');
   return podman === undefined || isAtLeast(podman.Version, '5.1');

@@ -31,9 +31,9 @@ export class Preflight {
   /** Checks that a clone of the container would lose nothing. */
   async requireReplaceable(container: ContainerView, signal: AbortSignal): Promise<void> {
     const { engine, name } = this.#parts;
-    const oldImage = await engine.image(container.Image);
+    const [oldImage, isDocker] = [await engine.image(container.Image), await engine.isDocker(signal)];
     const refusals = await engine.call(`check whether ${name} can be replaced`, signal, (docker) =>
-      refusalsOnHost(docker, { container, oldImage }),
+      refusalsOnHost(docker, { container, oldImage, isDocker }),
     );
     const [first] = refusals;
     if (first === undefined) return;

@@ -27,6 +27,12 @@ describe('the start of a container', () => {
     expect(verdict).toEqual({ kind: 'failed', cause: 'it exited, and Docker restarted it' });
   });
 
+  it('is polled once more when its stable time ends', () => {
+    const evaluate = new StartEvaluator(500);
+    evaluate.evaluate({ State: RUNNING, RestartCount: 0 }, 1000);
+    expect([1000, 1400, 1500].map((nowMs) => evaluate.pauseMs(nowMs))).toEqual([200, 100, 200]);
+  });
+
   it('is stable once it has run since the same moment for long enough', () => {
     const evaluate = new StartEvaluator(1000);
     expect(evaluate.evaluate({ State: RUNNING, RestartCount: 0 }, 0)).toEqual({ kind: 'wait' });

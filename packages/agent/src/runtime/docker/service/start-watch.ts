@@ -41,6 +41,12 @@ export class StartEvaluator {
     }
     return nowMs - this.#sinceMs >= this.#stableMs ? { kind: 'stable' } : { kind: 'wait' };
   }
+
+  /** The time until the next poll. The last one falls on the end of the stable time. */
+  pauseMs(nowMs: number): number {
+    const leftMs = this.#sinceMs + this.#stableMs - nowMs;
+    return leftMs > 0 ? Math.min(POLL_MS, Math.ceil(leftMs)) : POLL_MS;
+  }
 }
 
 /**
@@ -59,10 +65,11 @@ export async function watchStart(
   const evaluate = new StartEvaluator(stableMs, toleratedRestarts, restartsBefore);
   for (;;) {
     const sample = await look();
-    const verdict = evaluate.evaluate(sample, performance.now());
+    const nowMs = performance.now();
+    const verdict = evaluate.evaluate(sample, nowMs);
     if (verdict.kind === 'stable' && (await hasProcess(sample))) return;
     if (verdict.kind === 'failed') throw startFailed(service, verdict.cause, await errorLine());
     if (signal.aborted) throw startFailed(service, 'it did not become stable within the start timeout');
-    await sleep(Math.min(POLL_MS, stableMs || POLL_MS));
+    await sleep(evaluate.pauseMs(nowMs));
   }
 }
