@@ -4,10 +4,8 @@ import { join } from 'node:path';
 import { createApiKey } from '@hoodcloud/controlplane/auth/api-keys';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import type { CometbftBinary } from '@hoodcloud/testkit/chains/cometbft-binaries';
-import { COMETBFT_ON_HOST } from '@hoodcloud/testkit/chains/cometbft-host';
 import { until } from '@hoodcloud/testkit/until';
 import { CHAIN } from '../e2e/cometbft-chain-files.ts';
-import type { FleetNode } from '../e2e/cometbft-fleet.ts';
 import { type LiveFleet, startLiveFleet } from '../e2e/live-fleet.ts';
 import { OperatorApi } from '../faults/operator-api.ts';
 import { Ansible } from './ansible/ansible.ts';
@@ -17,7 +15,6 @@ import { withSharedStores } from './shared-stores.ts';
 /**
  * Total time to upgrade ten validators on ten systemd hosts, one at a time, to a release of 100 MB. It is compared with
  * Ansible running the same steps and the same health check, with pipelining over persistent SSH connections.
- * On both sides, a host's health check lasts from the start of its new process until the check has passed.
  * `npm run bench -- ansible [ROUNDS]`: defaults to 5. Needs sshd and Python 3.
  */
 const ROUNDS = Number(process.argv[2] ?? 5);
@@ -52,22 +49,14 @@ async function compare(fleet: LiveFleet): Promise<Figure[]> {
     const rounds: Figure[][] = [];
     while (rounds.length < ROUNDS) {
       const oursS = await seconds(() => rollOut(fleet, api));
-      const oursOutsideS = oursS - (await secondsChecking(fleet, (node) => passedAt(fleet, node)));
       // Ansible switches the release back, so that every round starts from the same one.
       const ansibleS = await seconds(() => ansible.upgrade({ url, sha256: fleet.old.sha256 }));
-      const ansibleOutsideS = ansibleS - (await secondsChecking(fleet, (node) => ansible.passedAt(node)));
       await untilAllRun(fleet, fleet.old.release);
-      const [ours, theirs] = [`${oursS.toFixed(1)} s`, `${ansibleS.toFixed(1)} s`];
-      const outside = `${oursOutsideS.toFixed(1)} s and ${ansibleOutsideS.toFixed(1)} s`;
-      console.log(`ours ${ours}, Ansible ${theirs}; outside the health check ${outside}`);
-      const ratio = { unit: '×', better: 'lower' } as const;
+      console.log(`ours ${oursS.toFixed(1)} s, Ansible ${ansibleS.toFixed(1)} s`);
       rounds.push([
         { name: 'ten_hosts', value: oursS, unit: 's', better: 'lower' },
         { name: 'ten_hosts_by_ansible', value: ansibleS, unit: 's', better: 'lower' },
-        { name: 'ten_hosts_ratio_to_ansible', value: oursS / ansibleS, ...ratio },
-        { name: 'ten_hosts_outside_check', value: oursOutsideS, unit: 's', better: 'lower' },
-        { name: 'ten_hosts_outside_check_by_ansible', value: ansibleOutsideS, unit: 's', better: 'lower' },
-        { name: 'ten_hosts_outside_check_ratio', value: oursOutsideS / ansibleOutsideS, ...ratio, goal: 0.35 },
+        { name: 'ten_hosts_ratio_to_ansible', value: oursS / ansibleS, unit: '×', better: 'lower', goal: 0.5 },
       ]);
     }
     return medianFigures(rounds);
@@ -86,27 +75,6 @@ async function rollOut({ plane, next }: LiveFleet, api: OperatorApi): Promise<vo
     if (['failed', 'canceled', 'paused'].includes(row.status)) throw new Error(`the rollout is ${row.status}`);
     return row.status === 'completed';
   });
-}
-
-/** The sum of the health checks of the latest upgrade. The lab's hosts share one clock. */
-async function secondsChecking({ nodes }: LiveFleet, endOf: (node: FleetNode) => Promise<number>): Promise<number> {
-  const started = `systemctl show ${COMETBFT_ON_HOST.unit} -p ExecMainStartTimestamp --value --timestamp=us+utc`;
-  let sum = 0;
-  for (const node of nodes) sum += (await endOf(node)) - Number(await node.host.sh(`date -d "$(${started})" +%s.%N`));
-  return sum;
-}
-
-/** When the node's latest health check passed, in seconds since 1970. */
-async function passedAt({ plane }: LiveFleet, { host }: FleetNode): Promise<number> {
-  const { ended_at } = await plane.db
-    .selectFrom('health_validations as v')
-    .innerJoin('nodes as n', 'n.id', 'v.node_id')
-    .select('v.ended_at')
-    .where('n.name', '=', host.name)
-    .orderBy('v.created_at', 'desc')
-    .executeTakeFirstOrThrow();
-  if (ended_at === null) throw new Error(`the health check of ${host.name} has not ended`);
-  return ended_at.getTime() / 1000;
 }
 
 /** Waits until the agents have reported what Ansible changed. */

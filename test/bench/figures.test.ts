@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { downtimeFigures, swapFigures } from './downtime/downtime-figures.ts';
 import { median, meetsGoal, percentile } from './figures.ts';
 import { withFigures } from './keep-figures.ts';
 
@@ -21,6 +22,13 @@ it('compares a figure with its goal in the right direction', () => {
   expect(meetsGoal({ ...figure, value: 1.11, better: 'lower' })).toBe(false);
   expect(meetsGoal({ ...figure, value: 1.09, better: 'higher' })).toBe(false);
   expect(meetsGoal({ name: 'seen', unit: 's', value: 9, better: 'lower' })).toBe(true);
+});
+
+it('compares downtimes round by round, and gives the range of the ratios', () => {
+  const seen = new Map(Object.entries({ product: [10, 60, 30], shell: [20, 20, 30] }));
+  const ratio = { value: 1, runs: 3, spread: [0.5, 3] };
+  expect(swapFigures('swap', 1.2, seen)).toMatchObject([{ ...ratio, goal: 1.2 }]);
+  expect(downtimeFigures('systemd', seen).at(-1)).toMatchObject({ ...ratio, name: 'systemd_downtime_ratio_to_shell' });
 });
 
 it('keeps the newest figure of a name, and the others as they were', () => {
