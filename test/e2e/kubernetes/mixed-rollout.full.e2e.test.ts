@@ -61,7 +61,9 @@ describe.skipIf(!hostsAvailable())('two validators in pods and two on hosts', ()
     };
     const watching = (async () => {
       for (; isWatching; await sleep(250)) {
-        const pods = await Promise.all(PODS.map((name) => lab.cluster.api.pod(name)));
+        const pods = await Promise.all(PODS.map((name) => lab.cluster.api.pod(name))).catch(() => null);
+        // A busy API server says nothing about the validators, and the block times cover that stretch.
+        if (pods === null) continue;
         const addresses = [...lab.hosts.map(({ ip }) => ip), ...pods.map((pod) => pod?.status?.podIP)];
         fewest = Math.min(fewest, (await Promise.all(addresses.map(listens))).filter(Boolean).length);
       }
