@@ -6,12 +6,14 @@ import { LongestFirst } from './tools/verbs/test/longest-first.ts';
 const patient = { expect: { poll: { timeout: 20_000 } } }; // the default of 1 s is too short on a busy machine
 const slow = { testTimeout: 120_000, hookTimeout: 180_000, ...patient };
 const source = ['packages/*/src/**', 'test/**', 'tools/**'];
+const plainStacks = './test/set-up/plain-stacks.ts';
 const postgres = './test/set-up/postgres.ts';
 const temporal = './test/set-up/temporal.ts';
 const controlPlane = './test/set-up/control-plane.ts';
 const files = (suffix: string, otherTiers: string[] = []) => ({
   include: source.map((glob) => `${glob}/*.${suffix}.ts`),
   exclude: ['**/node_modules/**', ...otherTiers, ...leftOutFiles(process.env)],
+  experimental: { fsModuleCache: true }, // keeps transformed modules on disk
 });
 
 /**
@@ -31,17 +33,15 @@ export default defineConfig({
           hookTimeout: 120_000,
           ...patient,
           ...shared,
-          // Keeps transformed modules on disk. Only here: it makes vitest 4.1 hide the errors of a global set-up.
-          experimental: { fsModuleCache: true },
           ...files('test', ['**/*.{db,workflow,host,crash,e2e,web}.test.ts']),
         },
       },
-      { test: { name: 'db', ...files('db.test'), globalSetup: [postgres], ...shared, ...slow } },
+      { test: { name: 'db', ...files('db.test'), globalSetup: [plainStacks, postgres], ...shared, ...slow } },
       {
         test: {
           name: 'workflow',
           ...files('workflow.test'),
-          globalSetup: [postgres, temporal, './test/set-up/workflow-bundle.ts'],
+          globalSetup: [plainStacks, postgres, temporal, './test/set-up/workflow-bundle.ts'],
           ...shared,
           ...slow,
         },
@@ -50,7 +50,7 @@ export default defineConfig({
         test: {
           name: 'host',
           ...files('host.test'),
-          globalSetup: [postgres, temporal],
+          globalSetup: [plainStacks, postgres, temporal],
           maxWorkers: 3, // each file has its own hosts and mostly waits for them
           testTimeout: 600_000, // booting hosts and starting Docker can take minutes on a busy machine
           hookTimeout: 600_000,
@@ -60,7 +60,7 @@ export default defineConfig({
         test: {
           name: 'crash',
           ...files('crash.test'),
-          globalSetup: [postgres],
+          globalSetup: [plainStacks, postgres],
           maxWorkers: 2,
           ...slow,
         },
@@ -69,7 +69,7 @@ export default defineConfig({
         test: {
           name: 'e2e',
           ...files('e2e.test'),
-          globalSetup: [postgres, temporal, controlPlane],
+          globalSetup: [plainStacks, postgres, temporal, controlPlane],
           // Each file has its own control plane, agents and chain, which use the CPU even while they wait.
           maxWorkers: 3,
           ...slow,
@@ -80,7 +80,7 @@ export default defineConfig({
         test: {
           name: 'web',
           ...files('web.test'),
-          globalSetup: [postgres, temporal, './test/set-up/dashboard.ts'],
+          globalSetup: [plainStacks, postgres, temporal, './test/set-up/dashboard.ts'],
           ...shared,
           maxWorkers: 3,
           ...slow,

@@ -1,5 +1,4 @@
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
-import { longTest } from '@hoodcloud/testkit/long-test';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { writeChain } from './stack/chain-folder.ts';
@@ -59,7 +58,7 @@ describe.concurrent('the health check of an upgraded node', () => {
     await stack.untilKnown(host, OLD);
   });
 
-  longTest('rolls back a node that stalls while its chain grows, at the timeout', async () => {
+  it('rolls back a node that stalls while its chain grows, at the timeout', async () => {
     const { host, other, row } = await upgradeOne('standing', 'stalls');
     const failed = await ended(row);
     expect(failed).toMatchObject({ upgrade_phase: 'ROLLED_BACK', status_reason: { code: 'health_failed' } });

@@ -1,4 +1,6 @@
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import { byRun } from '@hoodcloud/testkit/full-run';
+import { longTest } from '@hoodcloud/testkit/long-test';
 import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { createApiKey } from '../auth/api-keys.ts';
@@ -70,18 +72,21 @@ describe('a replacement', () => {
     expect((await chain.rows(hotfix))[0]?.status_reason).toBe('crossed_with_earlier_release');
   });
 
-  it('that is canceled gives every node back, and one that is never started does not keep the chain', async () => {
-    const { chain, fork } = await armed();
-    chain.refusal = failing('v2.0.1', 'dry_start_failed', 'b');
-    await chain.control(await chain.start('v2.0.1', 'c', FORK), 'cancel');
-    expect((await chain.summary())[0]).toBe('v2.0.0 running: armed armed');
-    expect(await chain.incidents()).toEqual([]);
+  longTest(
+    'that is canceled gives every node back, and one that is never started does not keep the chain',
+    async () => {
+      const { chain, fork } = await armed();
+      chain.refusal = failing('v2.0.1', 'dry_start_failed', 'b');
+      await chain.control(await chain.start('v2.0.1', 'c', FORK), 'cancel');
+      expect((await chain.summary())[0]).toBe('v2.0.0 running: armed armed');
+      expect(await chain.incidents()).toEqual([]);
 
-    await chain.request('v2.0.2', 'd', FORK);
-    await chain.swap(fork, 'a');
-    await chain.settle();
-    expect((await chain.summary()).at(-1)).toBe('v2.0.2 canceled:');
-  });
+      await chain.request('v2.0.2', 'd', FORK);
+      await chain.swap(fork, 'a');
+      await chain.settle();
+      expect((await chain.summary()).at(-1)).toBe('v2.0.2 canceled:');
+    },
+  );
 
   it('with the same release adds a node that has joined since', async () => {
     const { chain } = await armed({ a: {} });
@@ -90,7 +95,7 @@ describe('a replacement', () => {
     expect(await chain.summary()).toEqual(['v2.0.0 canceled: skipped', 'v2.0.0 running: armed armed']);
   });
 
-  it('that is broken can be replaced in its turn', async () => {
+  longTest('that is broken can be replaced in its turn', async () => {
     const { chain } = await armed({ a: {} });
     chain.refusal = failing('v2.0.1', 'checksum_mismatch');
     await chain.start('v2.0.1', 'c', FORK);
@@ -147,20 +152,23 @@ describe('a policy', () => {
     expect(await chain.incidents()).toEqual([]);
   });
 
-  it('does not repeat a replacement that a person canceled, and disarms at once for a plan that has moved', async () => {
-    const chain = await ArmedChain.create(api, { a: {} });
-    await chain.govern('b');
-    chain.refusal = failing('v2.0.1', 'checksum_mismatch');
-    await chain.write('v2.0.1', 'd', FORK);
-    await chain.settle();
-    const [first = '', hotfix = ''] = await chain.rolloutIds();
-    await chain.control(hotfix, 'cancel');
-    expect(await chain.summary()).toEqual(['v2.0.0 running: armed', 'v2.0.1 canceled: skipped']);
+  longTest(
+    'does not repeat a replacement that a person canceled, and disarms at once for a plan that has moved',
+    async () => {
+      const chain = await ArmedChain.create(api, { a: {} });
+      await chain.govern('b');
+      chain.refusal = failing('v2.0.1', 'checksum_mismatch');
+      await chain.write('v2.0.1', 'd', FORK);
+      await chain.settle();
+      const [first = '', hotfix = ''] = await chain.rolloutIds();
+      await chain.control(hotfix, 'cancel');
+      expect(await chain.summary()).toEqual(['v2.0.0 running: armed', 'v2.0.1 canceled: skipped']);
 
-    chain.refusal = () => 'download_refused';
-    await chain.govern('b', FORK_HEIGHT + 1_000);
-    expect((await chain.rows(first))[0]).toMatchObject({ status: 'skipped', stage_state: 'unstaged' });
-  });
+      chain.refusal = () => 'download_refused';
+      await chain.govern('b', FORK_HEIGHT + 1_000);
+      expect((await chain.rows(first))[0]).toMatchObject({ status: 'skipped', stage_state: 'unstaged' });
+    },
+  );
 });
 
 describe('a patch', () => {
@@ -207,7 +215,7 @@ describe('a patch', () => {
     ]);
   });
 
-  it.each([[[]], [['start']], [['start', 'pause']]])(
+  it.each(byRun({ sample: [[['start']]], full: [[[]], [['start']], [['start', 'pause']]] }))(
     'that was left after %j is canceled before the fork',
     async (controls) => {
       const { chain } = await armed({ a: {} });
@@ -231,7 +239,7 @@ describe('a patch', () => {
     });
   });
 
-  it('does not keep the armed release from being replaced', async () => {
+  longTest('does not keep the armed release from being replaced', async () => {
     const { chain } = await armed({ a: {} });
     const { body } = await chain.request('v1.0.1', 'e');
     await chain.start('v2.0.1', 'c', FORK);

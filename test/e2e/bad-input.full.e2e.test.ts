@@ -3,8 +3,6 @@ import { chownSync, existsSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { Behaviour } from '@hoodcloud/testkit/artifact-server';
-import { byRun } from '@hoodcloud/testkit/full-run';
-import { longTest } from '@hoodcloud/testkit/long-test';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -366,15 +364,9 @@ async function overrunShown(host: TinyHost): Promise<boolean> {
   return row?.upgrade_phase === 'ROLLBACKING';
 }
 
-/** The agent's own host tests cover the other causes; here they only add the way to the operator. */
-const INPUTS = byRun({
-  sample: ['a config that the node refuses'],
-  full: Object.keys(HOST_CASES),
-});
-
 describe.concurrent('on the host', () => {
   // These two come first because they wait 30 s for the agent to count as offline.
-  longTest('an agent that is offline at the start', async () => {
+  it('an agent that is offline at the start', async () => {
     const host = await chainWithHost('offline-before');
     const before = await stateOf(host);
     await host.agent.kill();
@@ -386,7 +378,7 @@ describe.concurrent('on the host', () => {
     await expectOldVersion(host, before);
   });
 
-  longTest('an agent that is killed during the upgrade and restarts', async () => {
+  it('an agent that is killed during the upgrade and restarts', async () => {
     const host = await chainWithHost('offline-middle', { budgets: { stop_seconds: 600 } });
     host.stopSlowly();
     const release = tinyRelease('v2');
@@ -402,7 +394,7 @@ describe.concurrent('on the host', () => {
     expect(host.journal('stops')).toEqual([`${OLD.version} runs`]);
   });
 
-  it.each(INPUTS)('%s', async (input) => {
+  it.each(Object.keys(HOST_CASES))('%s', async (input) => {
     const found = HOST_CASES[input];
     if (!found) throw new Error(`no case ${input}`);
     const chain = `host-${Object.keys(HOST_CASES).indexOf(input)}`;
