@@ -1,7 +1,7 @@
 # Overrides compose.yaml on hosts without registry access: every image comes from `npm run build:images`.
 # Debian does not ship Grafana, so its profile has no stand-in.
 x-stand-in: &stand-in
-  image: hoodcloud-stand-ins:0.3.0
+  image: hoodcloud-stand-ins:0.4.0
 
 services:
   postgres:

@@ -2,7 +2,7 @@
 name: hoodcloud
 
 x-role: &role
-  image: ${HOODCLOUD_IMAGE:-hoodcloud-controlplane:0.3.0}
+  image: ${HOODCLOUD_IMAGE:-hoodcloud-controlplane:0.4.0}
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]

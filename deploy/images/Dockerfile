@@ -1,4 +1,4 @@
-# One image for every role. From the repository root: `docker build -f deploy/images/Dockerfile -t hoodcloud-controlplane:0.3.0 .`
+# One image for every role. From the repository root: `docker build -f deploy/images/Dockerfile -t hoodcloud-controlplane:0.4.0 .`
 # Pin the two images by digest in your registry. The result has no shell and no package manager, and runs as nobody.
 FROM node:24.22.3-bookworm AS build
 WORKDIR /src

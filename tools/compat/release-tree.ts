@@ -11,6 +11,7 @@ import { provideLibraries } from './release-libraries.ts';
 const COMMITS = {
   '0.1.0': '76bc46c3fec18735f1d1cf8aae1ca60688f537e5',
   '0.2.0': 'dae5dc06f454142fb24a2565c122ad04d6a1a15f', // its programs call themselves 0.1.0
+  '0.3.0': '3040746ad71559f1d8f18de6675247b8d9f86f98',
 } as const;
 
 export type Release = keyof typeof COMMITS;

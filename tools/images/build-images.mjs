@@ -11,7 +11,7 @@ import { baseLayer } from './base-layers.mjs';
 const SOURCE = join(ROOT, 'deploy/images');
 const CONTEXTS = join(ROOT, 'dist/images');
 
-export const IMAGES = { controlplane: 'hoodcloud-controlplane:0.3.0', 'stand-ins': 'hoodcloud-stand-ins:0.3.0' };
+export const IMAGES = { controlplane: 'hoodcloud-controlplane:0.4.0', 'stand-ins': 'hoodcloud-stand-ins:0.4.0' };
 
 /**
  * Builds images on DOCKER_HOST without a registry: the base layers come from Debian packages, and Node from npm.

@@ -1,5 +1,5 @@
 # One instance of each role, with the chain files in the release, and the database URL from an operator's Secret.
-image: { repository: registry.example.org/hoodcloud-controlplane, tag: 0.3.0 }
+image: { repository: registry.example.org/hoodcloud-controlplane, tag: 0.4.0 }
 postgres: { existingSecret: postgres-app, urlKey: uri }
 temporal: { address: "temporal-frontend.temporal:7233" }
 api: { replicas: 1 }

@@ -10,7 +10,7 @@ resources:
   - chains.yaml
   - egress-ports.yaml
 images:
-  - { name: hoodcloud-controlplane, newName: registry.example.org/hoodcloud-controlplane, newTag: 0.3.0 }
+  - { name: hoodcloud-controlplane, newName: registry.example.org/hoodcloud-controlplane, newTag: 0.4.0 }
 configMapGenerator:
   - name: hoodcloud-settings
     behavior: replace

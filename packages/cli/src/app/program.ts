@@ -33,7 +33,7 @@ import { addUpcomingCommands } from '../upcoming/upcoming-commands.ts';
 import { addUpgradeCommand } from '../upgrade/upgrade-command.ts';
 import { addUploadCommands } from '../uploads/upload-commands.ts';
 
-const VERSION = '0.3.0';
+const VERSION = '0.4.0';
 
 const AFTER = `
 Examples:
