@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Checkpoints } from '@hoodcloud/agent/checkpoint/checkpoints';
-import { EVERYTHING, NEVER } from '@hoodcloud/agent/testing/chain-data';
+import { EVERYTHING, manifestRecord, NEVER } from '@hoodcloud/agent/testing/chain-data';
 import { type Figure, median, printFigures, spreadOf } from './figures.ts';
 
 /**
@@ -70,17 +70,23 @@ function createNode(name: string, tableBytes: number): (id: string) => Promise<{
   let next = 0;
   while (next < TABLES) writeFileSync(pathOf(next++), table);
   const checkpoints = new Checkpoints({ stateDir: join(root, `${name}-state`), dataDir, minFreeGb: 0 });
+  const writeManifests = (): void => {
+    const edits = Buffer.concat(Array(1600).fill(manifestRecord(next, 1, 121)));
+    for (const database of DATABASES) writeFileSync(join(dataDir, database, 'MANIFEST-000002'), edits, { flush: true });
+  };
   return async (id) => {
+    writeManifests();
     await checkpoints.prepare(id, { ...EVERYTHING, paths: ['data'] }, NEVER);
     for (const end = next + COMPACTED; next < end; next += 1) {
       unlinkSync(pathOf(next - TABLES));
       writeFileSync(pathOf(next), table, { flush: true });
     }
     for (const database of DATABASES) {
-      for (const [file, bytes] of Object.entries({ '000001.log': 1e6, 'MANIFEST-000002': 2e5, CURRENT: 16, LOCK: 0 })) {
+      for (const [file, bytes] of Object.entries({ '000001.log': 1e6, CURRENT: 16, LOCK: 0 })) {
         writeFileSync(join(dataDir, database, file), randomBytes(bytes), { flush: true });
       }
     }
+    writeManifests();
     const take = await timed(() => checkpoints.take(id, NEVER));
     const restore = await timed(async () => {
       const obstacle = await checkpoints.obstacle(id);

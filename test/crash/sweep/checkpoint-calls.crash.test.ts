@@ -4,7 +4,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Checkpoints } from '@hoodcloud/agent/checkpoint/checkpoints';
 import { runCommand } from '@hoodcloud/agent/host/run-command';
-import { NEVER, signState, takeCheckpoint, treeOf, writeFiles } from '@hoodcloud/agent/testing/chain-data';
+import {
+  manifestRecord,
+  NEVER,
+  signState,
+  takeCheckpoint,
+  treeOf,
+  writeFiles,
+} from '@hoodcloud/agent/testing/chain-data';
 import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import { byRun } from '@hoodcloud/testkit/full-run';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -39,7 +46,13 @@ async function liveThrough(harmed: Operation, strace: readonly string[]): Promis
     );
   };
   for (const path of [home, stateDir]) rmSync(path, { recursive: true, force: true });
-  writeFiles(home, { 'db/1.ldb': 'one', 'db/CURRENT': 'old', 'v1/2.ldb': 'two', [STATE]: signState(1) });
+  writeFiles(home, {
+    'db/1.ldb': 'one',
+    'db/MANIFEST-0': manifestRecord(2),
+    'db/CURRENT': 'old',
+    'v1/2.ldb': 'two',
+    [STATE]: signState(1),
+  });
   const old = data();
   await drive('take');
   if (await opened().find('a')) await opened().take('a', NEVER);

@@ -1,15 +1,15 @@
 import { constants } from 'node:fs';
-import { copyFile, type FileHandle, open, statfs } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { copyFile, type FileHandle, open, stat, statfs } from 'node:fs/promises';
+import { basename, dirname, join, relative } from 'node:path';
 import type { CheckpointMethod } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { bytesText } from '@hoodcloud/domain/release/bytes-text';
 import { AgentError, errnoOf } from '../errors/agent-error.ts';
 import { namesInFolder } from '../host/read-if-there.ts';
 import { isWithin, resolveLinks } from '../host/resolve-links.ts';
-import { databaseOutside, filesBeingWritten, writersOfData } from './open-files.ts';
+import { databaseBehindLink, databaseOutside, filesBeingWritten, writersOfData } from './open-files.ts';
 import { lstatIfThere } from './pinned-directory.ts';
 import { isQuiet } from './saved-tree.ts';
-import type { Scope } from './scope.ts';
+import { AUTOBAHN_VOTES, type Scope } from './scope.ts';
 import { type DataFile, filesOf, type Survey, surveyData } from './survey.ts';
 
 /** What agent.yaml says about one component's checkpoints. */
@@ -34,7 +34,10 @@ export interface CheckpointRequest {
   readonly paths: readonly string[];
   readonly exclude: readonly string[];
   readonly signsInDatabase: boolean;
+  /** The longest that copying may be expected to take, once before the stop and once after it. */
   readonly timeoutMs: number;
+  /** What the new release needs free in the data directory. */
+  readonly migrationBytes?: number | undefined;
   /** The configs that the upgrade writes. Its backup restores them. */
   readonly configPaths: readonly string[];
   readonly mainPid: number | null;
@@ -77,24 +80,25 @@ export async function planCheckpoint(
   const files = survey.volumes.flatMap(filesOf);
   if (files.length === 0)
     refuse(`no chain data was found in ${scope.dataDir}; name it in checkpoint.paths of agent.yaml`);
+  const votes = survey.keys.find((path) => AUTOBAHN_VOTES.test(basename(path)));
+  if (votes) refuse(`${dirname(votes)} holds this validator's votes; list it in checkpoint.exclude of agent.yaml`);
   const written = await filesBeingWritten();
-  const missed = request.mainPid === null ? null : await databaseOutside(written, request.mainPid, scope, survey);
+  const outside = request.mainPid === null ? null : await databaseOutside(written, request.mainPid, scope, survey);
+  const missed = outside?.path ?? databaseBehindLink(written, survey);
   if (missed)
-    refuse(
-      `the node also has a database in ${dirname(missed.path)}; list all its data in checkpoint.paths of agent.yaml`,
-    );
+    refuse(`the node also has a database in ${dirname(missed)}; list all its data in checkpoint.paths of agent.yaml`);
   const cloning: string[] = [];
   for (const { root } of survey.volumes) if (mayClone && (await hasReflinks(root))) cloning.push(root);
   const unshared = survey.volumes.filter(({ root }) => !cloning.includes(root)).flatMap(filesOf);
-  const copied = unshared.filter(({ isTable }) => !isTable);
+  const copied = unshared.filter(({ isSealed }) => !isSealed);
   const [copiedBytes, busyBytes] = [bytesOf(copied), bytesOf(copied.filter((file) => !isQuiet(file)))];
   if (Math.max(busyBytes, copiedBytes - busyBytes) / COPIED_BYTES_PER_MS > request.timeoutMs) {
     refuse(
       `${bytesText(copiedBytes)} would have to be copied, which takes more than ${request.timeoutMs / 1000} s; raise budgets.checkpoint_seconds in runtime.yaml, or use a file system with reflinks`,
     );
   }
-  await requireSpace(settings, survey, cloning);
-  const withoutReflinks = copied.length < unshared.length ? 'hard_links' : 'copy';
+  await requireSpace(settings, request, survey, cloning);
+  const withoutReflinks = unshared.some(({ isTable }) => isTable) ? 'hard_links' : 'copy';
   return {
     release: request.release,
     scope,
@@ -121,12 +125,13 @@ export function bytesOf(files: readonly DataFile[]): number {
 
 function scopeOf(settings: CheckpointSettings, request: CheckpointRequest): Scope {
   const { dataDir, programPaths = [], configRoots = [], otherDataDirs = [], keepNames = [] } = settings;
-  const scope = {
+  const scope: Scope = {
     dataDir,
     paths: settings.paths ?? request.paths,
     exclude: [...request.exclude, ...(settings.exclude ?? [])],
     livePaths: [...programPaths, ...otherDataDirs, ...request.configPaths],
     liveNames: keepNames,
+    savesInnerLinks: true,
   };
   if (scope.paths.length > 0) return scope;
   const home = resolveLinks(dataDir);
@@ -165,13 +170,14 @@ async function requireSeparateSigningState(
 
 async function requireSpace(
   settings: CheckpointSettings,
+  { migrationBytes = 0 }: CheckpointRequest,
   { volumes }: Survey,
   cloning: readonly string[],
 ): Promise<void> {
   const byDevice = new Map<number | undefined, number>();
   for (const volume of volumes.filter((one) => filesOf(one).length > 0)) {
     const device = volume.directories[0]?.stats.dev;
-    const own = cloning.includes(volume.root) ? 0 : bytesOf(filesOf(volume).filter(({ isTable }) => !isTable));
+    const own = cloning.includes(volume.root) ? 0 : bytesOf(filesOf(volume).filter(({ isSealed }) => !isSealed));
     const needed = own + (byDevice.get(device) ?? 0);
     byDevice.set(device, needed);
     const lacking = Math.ceil(needed - (await spareBytes(settings, volume.root)));
@@ -181,6 +187,13 @@ async function requireSpace(
       `${volume.root} needs ${bytesText(lacking)} more free space; free some, or lower checkpoint.min_free_gb in agent.yaml`,
     );
   }
+  const { bavail, bsize } = await statfs(settings.dataDir);
+  const lacking = (byDevice.get((await stat(settings.dataDir)).dev) ?? 0) + migrationBytes - bavail * bsize;
+  if (lacking <= 0) return;
+  throw new AgentError(
+    'disk_full',
+    `${settings.dataDir} needs ${bytesText(lacking)} more free space for both the checkpoint and the migration`,
+  );
 }
 
 /** Tries it with two files that have no name, so that a plan leaves no trace. */

@@ -25,6 +25,9 @@ const STATES = [
 ] as const;
 export type CheckpointState = (typeof STATES)[number];
 
+const PROMISED = 'promised';
+const MOST_PROMISES = 50;
+
 export interface CheckpointFacts {
   readonly attemptId: string;
   readonly scope: Scope;
@@ -70,9 +73,7 @@ export class CheckpointRecords {
   }
 
   async write(facts: CheckpointFacts, state: CheckpointState): Promise<void> {
-    if (await mkdir(this.#directory, { recursive: true, mode: 0o700 })) {
-      for (const parent of [dirname(this.#directory), dirname(dirname(this.#directory))]) await syncFolder(parent);
-    }
+    await this.#create();
     await replaceFile(
       this.#pathOf(facts.attemptId, state),
       JSON.stringify({ ...facts, state: undefined, changedAtMs: undefined }),
@@ -86,6 +87,21 @@ export class CheckpointRecords {
 
   remove({ attemptId, state }: CheckpointRecord): Promise<void> {
     return removeDurably(this.#pathOf(attemptId, state));
+  }
+
+  /** The releases for which the latest plan has promised a checkpoint, oldest first. */
+  async promised(): Promise<string[]> {
+    return (await readTextIfThere(join(this.#directory, PROMISED)))?.split('\n').filter(Boolean) ?? [];
+  }
+
+  async writePromised(releases: readonly string[]): Promise<void> {
+    await this.#create();
+    await replaceFile(join(this.#directory, PROMISED), releases.slice(-MOST_PROMISES).join('\n'));
+  }
+
+  async #create(): Promise<void> {
+    if (!(await mkdir(this.#directory, { recursive: true, mode: 0o700 }))) return;
+    for (const parent of [dirname(this.#directory), dirname(dirname(this.#directory))]) await syncFolder(parent);
   }
 
   #pathOf(attemptId: string, state: CheckpointState): string {

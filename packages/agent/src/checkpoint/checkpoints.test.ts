@@ -6,6 +6,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statfsSync,
   statSync,
   symlinkSync,
   utimesSync,
@@ -13,8 +14,17 @@ import {
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { PRESETS } from '@hoodcloud/contracts/presets/presets';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { EVERYTHING, NEVER, signState, takeCheckpoint, treeOf, writeFiles } from '../testing/chain-data.ts';
+import {
+  EVERYTHING,
+  manifestRecord,
+  NEVER,
+  signState,
+  takeCheckpoint,
+  treeOf,
+  writeFiles,
+} from '../testing/chain-data.ts';
 import type { CheckpointSettings } from './checkpoint-plan.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { storeOf } from './saved-tree.ts';
@@ -170,4 +180,111 @@ it('gives up replaced data first below the floor, then the oldest, and never a v
   const deleted = await opened({ minFreeGb: 1e6 }).sweep(Date.now(), async (id) => (id === 'vital' ? id : 'open'));
   expect(deleted.map(({ attemptId }) => attemptId)).toEqual(['failed', 'old', 'new']);
   expect(await states()).toEqual(['ready', 'spent']);
+});
+
+const BLOCK = 32 * 1024 - 7;
+it.each([
+  ['one record', [manifestRecord(300)]],
+  ['several records', [manifestRecord(5), manifestRecord(300)]],
+  ['a torn last record', [manifestRecord(300), manifestRecord(400).subarray(0, 15)]],
+  ['an unfinished last record', [manifestRecord(300), manifestRecord(400, 2)]],
+  ['padding', [manifestRecord(5, 1, BLOCK - 3), Buffer.alloc(3), manifestRecord(300)]],
+  [
+    'a long record',
+    [manifestRecord(300, 2, BLOCK), ...Array(20).fill(manifestRecord(400, 3, BLOCK)), manifestRecord(400, 4)],
+  ],
+])('survives the reuse of table numbers that a manifest with %s has not handed out', async (_, records) => {
+  const db = join(home, 'data/state.db');
+  writeFiles(db, { CURRENT: 'MANIFEST-2\n', 'MANIFEST-2': Buffer.concat(records), 'MANIFEST-3': manifestRecord(999) });
+  for (let table = 299; table < 320; table += 1) writeFiles(db, { [`${table}.ldb`]: 'before' });
+  const atStop = treeOf(home);
+  const checkpoints = opened();
+  await takeCheckpoint(checkpoints, 'a');
+  expect(statSync(join(db, '299.ldb')).nlink).toBe((await checkpoints.find('a'))?.method === 'reflinks' ? 1 : 2);
+  writeFiles(db, { '300.ldb': 'by the new release' });
+  expect(await checkpoints.obstacle('a')).toBeNull();
+  await checkpoints.restore('a', 'rollback');
+  expect(treeOf(home)).toEqual(atStop);
+  writeFiles(db, { '300.ldb': 'by the old release' });
+  await checkpoints.revert('a', 'rollback');
+  expect(read('data/state.db/300.ldb')).toBe('by the new release');
+});
+
+it('copies the newest tables of a directory whose manifest it cannot read', async () => {
+  writeFiles(home, { 'data/state.db/MANIFEST-2': 'another format' });
+  await takeCheckpoint(opened(), 'a');
+  writeFiles(home, { 'data/state.db/000001.ldb': 'again' });
+  await opened().restore('a');
+  expect(read('data/state.db/000001.ldb')).toBe('table');
+});
+
+function relink(target: string, path: string): void {
+  rmSync(join(home, path), { force: true });
+  symlinkSync(target, join(home, path));
+}
+
+it.each(['../disk', 'data-1'])('restores the symlinks within data that is linked to %s', async (place) => {
+  renameSync(join(home, 'data'), join(home, place));
+  relink(place, 'data');
+  writeFiles(root, { 'home/data/100/state': 'old', 'cold/100/state': 'old' });
+  relink(join(root, 'cold'), 'data/z');
+  const point = (snapshot: string) => {
+    relink(snapshot, 'data/current');
+    relink(`z/${snapshot}`, 'data/archive');
+  };
+  point('100');
+  await takeCheckpoint(opened(), 'a', { paths: ['data'] });
+  writeFiles(root, { 'home/data/200/state': 'new', 'cold/200/state': 'new' });
+  point('200');
+  expect(await opened().obstacle('a')).toBeNull();
+  await opened().restore('a');
+  expect(['data/current/state', 'data/archive/state'].map(read)).toEqual(['old', 'old']);
+});
+
+it('promises no checkpoint of a database file that is only a symlink to another disk', async () => {
+  writeFiles(root, { 'disk/large': '' });
+  relink(join(root, 'disk/large'), 'data/mdbx.dat');
+  await expect(opened().plan(EVERYTHING, NEVER)).rejects.toThrow(`also has a database in ${root}/disk`);
+});
+
+it("restores all of Erigon's databases, and neither a neighbor's nor the link to its release", async () => {
+  const own = ['chaindata/mdbx.dat', 'migrations/mdbx.dat', 'unheard-of/mdbx.dat'];
+  const all = [...own, 'data/state.db/CURRENT', 'bin/erigon'];
+  const run = (release: string) => {
+    writeFiles(root, { [`${release}/erigon`]: '' });
+    relink(join(root, release), 'bin');
+    for (const path of all) writeFiles(home, { [path]: release });
+  };
+  run('old');
+  await takeCheckpoint(opened(), 'a', PRESETS.erigon.chain_data);
+  run('new');
+  expect(await opened().obstacle('a')).toBeNull();
+  await opened().restore('a');
+  expect(all.filter((path) => read(path) === 'old')).toEqual(own);
+});
+
+it.each(['autobahn/inner_a.pb', 'autobahn/blocks/1', 'last_vote.bin', 'priv_validator_state.pb'])(
+  'does not wind back the votes in %s',
+  async (path) => {
+    writeFiles(home, { [`data/${path}`]: 'view 5' });
+    await takeCheckpoint(opened(), 'a');
+    writeFiles(home, { [`data/${path}`]: 'view 9' });
+    await opened().restore('a');
+    expect(read(`data/${path}`)).toBe('view 9');
+  },
+);
+
+it("promises no checkpoint while Autobahn's votes lie among the data", async () => {
+  writeFiles(home, { 'data/consensus/inner_b.pb': '' });
+  await expect(opened().plan(EVERYTHING, NEVER)).rejects.toThrow('checkpoint.exclude');
+  await expect(opened({ exclude: ['data/consensus'] }).plan(EVERYTHING, NEVER)).resolves.toMatchObject({
+    sizeBytes: 8,
+  });
+});
+
+it('leaves the space that the migration needs', async () => {
+  const { blocks, bsize } = statfsSync(home);
+  await expect(opened().plan({ ...EVERYTHING, migrationBytes: blocks * bsize }, NEVER)).rejects.toThrow(
+    'for both the checkpoint and the migration',
+  );
 });

@@ -61,13 +61,30 @@ export class Checkpoints {
     }));
   }
 
+  /** Whether the latest plan for an upgrade to this release showed a checkpoint. */
+  async isPromised(release: string): Promise<boolean> {
+    return (await this.#records.promised()).includes(release);
+  }
+
+  async setPromised(release: string, isPromised: boolean): Promise<void> {
+    const known = await this.#records.promised();
+    if (known.includes(release) === isPromised) return;
+    await this.#records.writePromised(isPromised ? [...known, release] : known.filter((one) => one !== release));
+  }
+
   /** Saves what it can while the node runs. @throws AgentError that says why no checkpoint is possible */
-  async prepare(attemptId: string, request: CheckpointRequest, signal: AbortSignal): Promise<void> {
+  async prepare(
+    attemptId: string,
+    request: CheckpointRequest,
+    signal: AbortSignal,
+    onPlanned?: () => void,
+  ): Promise<void> {
     const plan = await this.plan(request, signal).catch(async (error: unknown) => {
       if (!isDiskFull(error)) throw error;
       for (const old of await this.list()) if (old.state === 'restored') await this.delete(old.attemptId);
       return this.plan(request, signal);
     });
+    onPlanned?.();
     await this.#begin(attemptId, plan, signal).catch(async (error: unknown) => {
       if (plan.cloning.length === 0 || signal.aborted) throw error;
       // btrfs does not clone a file that has copy-on-write turned off.

@@ -64,6 +64,13 @@ export async function databaseOutside(
   return null;
 }
 
+/** The file behind a symlink in the data, if it is a database. The checkpoint would hold only the link. */
+export function databaseBehindLink(open: readonly OpenFile[], { outwardLinks }: Survey): string | undefined {
+  return outwardLinks.find(
+    ({ link, target }) => DATABASE_FILE.test(basename(link)) || open.some(({ path }) => path === target),
+  )?.target;
+}
+
 async function descendsFrom(pid: number, ancestor: number): Promise<boolean> {
   if (pid === ancestor) return true;
   const parent = (await readProcess(pid))?.parentPid ?? 0;

@@ -32,7 +32,9 @@ export async function damageOf(record: CheckpointRecord): Promise<string | null>
     if (found.files !== files || found.bytes !== bytes) return `${saved.root} no longer holds what was saved`;
   }
   const roots = (await surveyData(record.scope)).volumes.map(({ root }) => root);
-  const hasMoved = roots.length !== record.volumes.length || record.volumes.some(({ root }) => !roots.includes(root));
+  const hasMoved =
+    roots.some((root) => !record.volumes.some((volume) => volume.root === root)) ||
+    record.volumes.some(({ root, files }) => files > 0 && !roots.includes(root));
   return hasMoved ? `the mounts or symlinks in ${record.scope.dataDir} have changed since it was taken` : null;
 }
 

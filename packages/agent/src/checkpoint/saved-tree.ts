@@ -17,6 +17,8 @@ const DIRECTORIES_AT_ONCE = 8;
 const FILES_PER_COPY = 1_000;
 /** For more files than this, flushing the whole file system is faster than flushing each. */
 const MOST_SINGLE_FLUSHES = 200;
+/** A larger file is flushed by `sync`, because a process shows its progress and can be abandoned. */
+const LARGE_BYTES = 64 * 2 ** 20;
 
 /** Where a volume keeps an attempt's data: `saved` is the checkpoint, and `replaced` what a restore moved aside. */
 export function storeOf(root: string, attemptId: string, slot: 'saved' | 'replaced' | '' = ''): string {
@@ -34,8 +36,8 @@ function canEscapeCosmovisor(data: string): boolean {
 }
 
 /** Whether a copy that is made while the node runs is likely to be current at the stop. */
-export function isQuiet({ isTable, mtimeMs }: DataFile): boolean {
-  return isTable || mtimeMs < Date.now() - QUIET_MS;
+export function isQuiet({ isSealed, mtimeMs }: DataFile): boolean {
+  return isSealed || mtimeMs < Date.now() - QUIET_MS;
 }
 
 /** The saved files of one volume. It remembers what it holds, so that the update after the stop does only the rest. */
@@ -71,7 +73,7 @@ export class SavedTree {
       for (at += 3; fields[at] === '1'; at += 3) {
         const name = fields[at + 2] ?? '';
         const file = held.get(name);
-        if (file?.isTable && file.ino === Number(fields[at + 1])) listing.tables.push(file);
+        if (file?.isSealed && file.ino === Number(fields[at + 1])) listing.tables.push(file);
         else listing.names.push(name);
       }
       return [join(this.#root, path), listing];
@@ -109,7 +111,7 @@ export class SavedTree {
       await Promise.all(updates);
     }
     if (written.length > MOST_SINGLE_FLUSHES) await runTool('sync', ['-f', this.#target], this.#target, signal);
-    else await Promise.all(written.map(flush));
+    else await Promise.all(written.map((path) => flush(path, signal)));
   }
 
   /** @returns the files that it saved */
@@ -133,7 +135,8 @@ export class SavedTree {
       );
       const copied = due.filter((file) => !this.#isLinked(file));
       // Writes through a memory map change a file's times only once its pages are clean.
-      if (!isStopped) await forEachFile(copied, ({ isTable, name }) => isTable || flush(`${from}/${name}`), signal);
+      if (!isStopped)
+        await forEachFile(copied, ({ isSealed, name }) => isSealed || flush(`${from}/${name}`, signal), signal);
       await this.#copy(
         copied.map(({ name }) => `${from}/${name}`),
         { to, live, isStopped },
@@ -177,12 +180,12 @@ export class SavedTree {
     }
   }
 
-  #isLinked({ isTable }: DataFile): boolean {
-    return isTable && !this.#clones;
+  #isLinked({ isSealed }: DataFile): boolean {
+    return isSealed && !this.#clones;
   }
 
   #isCurrent(held: DataFile | undefined, file: DataFile): boolean {
-    if (held?.ino !== file.ino || held.isTable !== file.isTable) return false;
+    if (held?.ino !== file.ino || held.isSealed !== file.isSealed) return false;
     return (
       this.#isLinked(file) ||
       (held.size === file.size && held.mtimeMs === file.mtimeMs && held.ctimeMs === file.ctimeMs)
@@ -191,7 +194,11 @@ export class SavedTree {
 }
 
 /** A symlink is flushed with its directory, and a file that has vanished needs nothing. */
-async function flush(path: string): Promise<void> {
+async function flush(path: string, signal: AbortSignal): Promise<void> {
   const opening = open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  await withFile(opening, (file) => file.sync()).catch(nullOn('ELOOP', 'ENOENT'));
+  await withFile(opening, async (file) =>
+    (await file.stat()).size < LARGE_BYTES
+      ? file.sync()
+      : runTool('sync', [`/proc/${process.pid}/fd/${file.fd}`], path, signal),
+  ).catch(nullOn('ELOOP', 'ENOENT'));
 }

@@ -16,6 +16,8 @@ export interface Scope {
   readonly livePaths: readonly string[];
   /** Names that stay live wherever they are. */
   readonly liveNames: readonly string[];
+  /** Absent in records of 0.3.0, which lack the symlinks to directories within linked data. Those must stay live. */
+  readonly savesInnerLinks?: true;
 }
 
 /** `above`: a directory that is not covered itself, but may contain something that is. */
@@ -24,6 +26,10 @@ export type Coverage = 'covered' | 'above' | 'outside';
 /** The agent's own files, and what is never part of a database. */
 const NEVER_DATA =
   /^\.(upgrade-|download-|.*\.release\.json$|.*hoodcloud)|^(lost\+found|\.zfs|\.snapshots|logs|cosmovisor)$/;
+/** Sei's Autobahn keeps what else it has signed beside these files. */
+export const AUTOBAHN_VOTES: RegExp = /^inner_[ab]\.pb$/;
+/** Among chain data these names mean votes, in any format. In a release or a config they need not. */
+const VOTES = /^autobahn$|^priv_validator|^last[-_]vote|^safety[-_](data|rules|state)/;
 const MOST_KEY_BYTES = 16 * 1024;
 const MOST_CONFIG_BYTES = 256 * 1024;
 
@@ -49,7 +55,7 @@ export function isNeverData(name: string): boolean {
 }
 
 export function hasLiveName({ liveNames }: Scope, name: string): boolean {
-  return liveNames.includes(name) || isKeyOrSigningState(name);
+  return liveNames.includes(name) || isKeyOrSigningState(name) || VOTES.test(name) || AUTOBAHN_VOTES.test(name);
 }
 
 /** A flag or an environment variable can give a key or a signing state any name, but not another content. */
@@ -91,6 +97,6 @@ export function withNodeConfig(scope: Scope): Scope {
 }
 
 /** Empty if the file is not there. */
-function beginningOf(path: string, bytes: number): string {
+export function beginningOf(path: string, bytes: number): string {
   return orNullOn([...NOT_THERE, 'ESPIPE'], () => firstBytes(path, bytes, constants.O_NOFOLLOW))?.toString() ?? '';
 }

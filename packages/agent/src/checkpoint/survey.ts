@@ -15,12 +15,15 @@ import {
   type Scope,
   withNodeConfig,
 } from './scope.ts';
+import { sealedBelow } from './sealed-tables.ts';
 
 /** A regular file or a symlink. */
 export interface DataFile extends Pick<Stats, 'ino' | 'size' | 'blocks' | 'mtimeMs' | 'ctimeMs'> {
   readonly name: string;
-  /** LevelDB, Pebble and RocksDB never change such a file once it is complete, so a hard link preserves it. */
+  /** It is named like a table of LevelDB, Pebble or RocksDB. */
   readonly isTable: boolean;
+  /** A table that its database never overwrites, so that a hard link preserves it. */
+  readonly isSealed: boolean;
 }
 
 export interface DataDirectory {
@@ -45,6 +48,8 @@ export interface Survey {
   readonly covered: readonly string[];
   /** The keys and signing state that were met, as absolute paths. */
   readonly keys: readonly string[];
+  /** The covered symlinks to files that are not covered, with their targets. */
+  readonly outwardLinks: readonly { readonly link: string; readonly target: string }[];
 }
 
 /** A directory that the caller has read already: the tables that it knows, and the names of everything else. */
@@ -108,13 +113,35 @@ export async function forEachFile<T>(
 
 function dataFile(name: string, stats: Stats): DataFile {
   const { ino, size, blocks, mtimeMs, ctimeMs } = stats;
-  return { name, ino, size, blocks, mtimeMs, ctimeMs, isTable: TABLE.test(name) && stats.isFile() };
+  return { name, ino, size, blocks, mtimeMs, ctimeMs, isTable: TABLE.test(name) && stats.isFile(), isSealed: false };
+}
+
+function markSealed(directory: string, files: DataFile[]): void {
+  const numberOf = ({ name }: DataFile): number => Number.parseInt(name, 10);
+  const tables = files.filter(({ isTable }) => isTable).map(numberOf);
+  if (tables.length === 0) return;
+  const limit = sealedBelow(
+    directory,
+    tables,
+    files.filter(({ isTable }) => !isTable).map(({ name }) => name),
+  );
+  for (const [at, file] of files.entries()) {
+    const isSealed = file.isTable && numberOf(file) < limit;
+    if (isSealed !== file.isSealed) files[at] = { ...file, isSealed };
+  }
 }
 
 /** A path on the disk, and the same as the scope names it. */
 interface Place {
   readonly real: string;
   readonly named: string;
+}
+
+/** A symlink to a directory, which is either the way to more data or itself a part of the data. */
+interface DirectoryLink extends Place {
+  readonly target: string;
+  readonly stats: Stats;
+  readonly parent: DataDirectory;
 }
 
 class Walk {
@@ -127,7 +154,9 @@ class Walk {
   readonly #mounts = mountPoints();
   /** Grows during the walk. */
   readonly #roots: Place[];
-  readonly #walked = new Set<string>();
+  readonly #directoryLinks: DirectoryLink[] = [];
+  readonly #otherLinks: string[] = [];
+  readonly #walked = new Map<string, DataDirectory>();
   readonly #covered: string[] = [];
   readonly #keys: string[] = [];
   #files = 0;
@@ -151,24 +180,46 @@ class Walk {
 
   async run(): Promise<Survey> {
     const volumes: Volume[] = [];
-    for (const place of this.#roots) {
+    for (let place = this.#nextRoot(); place !== undefined; place = this.#nextRoot()) {
       const volume: Volume = { root: place.real, directories: [] };
       const stats = lstatIfThere(place.real);
       if (!stats?.isDirectory()) throw new AgentError('no_checkpoint', `${place.real} is not a directory`);
       await this.#directory(volume, place, stats);
-      if (volume.directories.length > 0) volumes.push(volume);
+      // A wildcard also leads into places without data, such as a release.
+      const hasData = volume.directories.some(({ isCovered, files }) => isCovered || files.length > 0);
+      if (hasData || volumes.length === 0) volumes.push(volume);
     }
-    return { volumes, covered: this.#covered.toSorted(), keys: this.#keys };
+    const outwardLinks = this.#otherLinks
+      .map((link) => ({ link, target: resolveLinks(link) }))
+      .filter(({ target }) => !this.#walked.get(dirname(target))?.isCovered && lstatIfThere(target)?.isFile());
+    return { volumes, covered: this.#covered.toSorted(), keys: this.#keys, outwardLinks };
+  }
+
+  /** Symlinks come last, the outermost target first: one that leads to data which is known by then is saved as a link. */
+  #nextRoot(): Place | undefined {
+    if (this.#roots.length > 0) return this.#roots.shift();
+    const links = this.#directoryLinks.sort((a, b) => a.target.length - b.target.length || (a.real < b.real ? -1 : 1));
+    for (let link = links.shift(); link !== undefined; link = links.shift()) {
+      const { real, named, target, stats, parent } = link;
+      if (!this.#walked.has(target)) {
+        if (isWithin(this.#home, target) || [0, lstatIfThere(target)?.uid].includes(stats.uid))
+          return { real: target, named };
+        throw new AgentError('no_checkpoint', `the symlink ${real} leads to ${target}, which another user owns`);
+      }
+      if (this.#scope.savesInnerLinks && this.#coverage(named) === 'covered')
+        parent.files.push(dataFile(basename(real), stats));
+    }
+    return undefined;
   }
 
   async #directory(volume: Volume, place: Place, stats: Stats): Promise<void> {
     const { real, named } = place;
     if (this.#walked.has(real)) return;
-    this.#walked.add(real);
     const isCovered = this.#coverage(named) === 'covered';
     const { tables, names } = this.#listings?.get(real) ?? { tables: [], names: await namesInFolder(real) };
     const directory: DataDirectory = { path: relative(volume.root, real), stats, isCovered, files: [...tables] };
     volume.directories.push(directory);
+    this.#walked.set(real, directory);
     this.#files += names.length;
     if (this.#files > MOST_FILES) throw new AgentError('no_checkpoint', `the data has more than ${MOST_FILES} files`);
     const visit = (name: string): unknown => {
@@ -180,6 +231,7 @@ class Walk {
       return this.#entry(volume, directory, { real: join(real, name), named: join(named, name) }, found);
     };
     await forEachFile(names, visit, this.#signal);
+    markSealed(real, directory.files);
   }
 
   async #entry(volume: Volume, parent: DataDirectory, place: Place, stats: Stats): Promise<unknown> {
@@ -194,15 +246,16 @@ class Walk {
       const isMounted = this.#mounts.has(real) || stats.dev !== parent.stats.dev;
       return isMounted ? this.#roots.push(place) : this.#directory(volume, place, stats);
     }
-    if (stats.isSymbolicLink() && this.#leadsToMoreData(real, stats))
-      return this.#roots.push({ real: resolveLinks(real), named });
+    if (stats.isSymbolicLink() && this.#mayLeadToData(real))
+      return this.#directoryLinks.push({ ...place, target: resolveLinks(real), stats, parent });
     if (coverage !== 'covered' || !(stats.isFile() || stats.isSymbolicLink())) return;
     if (this.#mounts.has(real))
       throw new AgentError('no_checkpoint', `${real} is a mounted file, which cannot be replaced`);
+    if (stats.isSymbolicLink()) this.#otherLinks.push(real);
     return parent.files.push(dataFile(name, stats));
   }
 
-  #leadsToMoreData(link: string, { uid }: Stats): boolean {
+  #mayLeadToData(link: string): boolean {
     const target = resolveLinks(link);
     const stats = lstatIfThere(target);
     if (!stats?.isDirectory() || isWithin(target, link) || isWithin(target, this.#home)) return false;
@@ -210,9 +263,7 @@ class Walk {
     const names = (inside ?? basename(target)).split('/');
     if (names.some((name) => hasLiveName(this.#scope, name) || isNeverData(name)) || this.#live.has(target))
       return false;
-    if (inside !== null) return this.#scope.paths.length > 0 && this.#coverage(inside) !== 'covered';
-    if (uid === 0 || uid === stats.uid) return true;
-    throw new AgentError('no_checkpoint', `the symlink ${link} leads to ${target}, which another user owns`);
+    return inside === null || (this.#scope.paths.length > 0 && this.#coverage(inside) !== 'covered');
   }
 }
 

@@ -18,7 +18,7 @@ export const EVERYTHING: CheckpointRequest = {
 };
 
 /** Writes in place, as a database does to everything but its tables. */
-export function writeFiles(root: string, files: Readonly<Record<string, string>>): void {
+export function writeFiles(root: string, files: Readonly<Record<string, string | Buffer>>): void {
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), content);
@@ -36,6 +36,14 @@ export function treeOf(root: string, directory = ''): Record<string, string> {
     return [[path, `${attributes} ${stats.isSymbolicLink() ? readlinkSync(full) : checksumOf(readFileSync(full))}`]];
   });
   return Object.fromEntries(entries);
+}
+
+/** A record of a LevelDB manifest, without its checksum. @param type 1: whole; 2, 3, 4: first, middle and last part */
+export function manifestRecord(nextFile: number, type = 1, length = 16): Buffer {
+  const record = Buffer.alloc(7 + length);
+  record.writeUInt16LE(length, 4);
+  record.set([type, 2, 1, 3, 128 | (nextFile & 127), 128 | ((nextFile >> 7) & 127), nextFile >> 14], 6);
+  return record;
 }
 
 export function signState(height: number): string {

@@ -31,8 +31,9 @@ export async function sweepCheckpoints({ store, log, now }: RunEnvironment, { ch
     const awaitsRepair =
       record.outcome === 'failed_rollback' && (await keptDownBy(store, record.binaryName))?.attemptId === attemptId;
     if (!awaitsRepair && !mayRollBack(record, now())) return 'none';
-    const { checkpoint } = recordedRequest(record);
-    return checkpoint?.mode === 'required' || checkpoint?.downgradeDamages ? 'vital' : 'open';
+    const { checkpoint, isFork } = recordedRequest(record);
+    // Past a fork the old release is of no use, so the migration gets the space.
+    return !isFork || checkpoint?.mode === 'required' || checkpoint?.downgradeDamages ? 'vital' : 'open';
   };
   for (const { attemptId, why } of (await checkpoints?.sweep(now(), useOf)) ?? []) {
     log.warn({ attempt: attemptId, reason: why }, 'a checkpoint was deleted');

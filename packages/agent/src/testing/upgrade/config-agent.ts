@@ -7,19 +7,22 @@ import {
   type CommandResult,
   CommandSchema,
   CommandType,
-  type Operation,
-  type UpgradePayloadSchema,
+  Operation,
+  UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
 import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { checksumOf } from '../../host/file-hash.ts';
+import type { RunEnvironment } from '../../upgrade/attempt/attempt-run.ts';
 import { KeptDownWatch } from '../../upgrade/attempt/kept-down.ts';
 import type { HostDifference } from '../../upgrade/executor/action.ts';
+import { checkUpgrade, type UpgradeFindings } from '../../upgrade/preflight/check-upgrade.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
 import { Staging } from '../../upgrade/staging/staging.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
+import { NEVER } from '../chain-data.ts';
 import { FakeHost } from '../fake/fake-host.ts';
 import { FakeRuntime } from '../fake/fake-runtime.ts';
 
@@ -54,8 +57,17 @@ export class ConfigAgent {
     const artifact = { kind: ArtifactKind.FILE, url: URL, checksum: this.target };
     const upgrade = { attemptId: 'first', operation, binaryName: 'node', artifact, ...fields };
     const commandId = `command-${this.#commands++}`;
-    await handler.handle(create(CommandSchema, { commandId, type: CommandType.UPGRADE, expiresInMs: 60_000, upgrade }));
+    const type = fields.hooks?.length ? CommandType.UPGRADE_WITH_HOOKS : CommandType.UPGRADE;
+    await handler.handle(create(CommandSchema, { commandId, type, expiresInMs: 60_000, upgrade }));
     return results.at(-1);
+  }
+
+  /** What a plan shows for this host. */
+  async plan(fields: Fields): Promise<UpgradeFindings> {
+    const { handler, environment } = await this.#start();
+    const artifact = { kind: ArtifactKind.FILE, url: URL, checksum: this.target };
+    const upgrade = { attemptId: 'plan', operation: Operation.UPGRADE, binaryName: 'node', artifact, ...fields };
+    return checkUpgrade(environment, handler.component('node'), create(UpgradePayloadSchema, upgrade), NEVER);
   }
 
   /** Abandons the command at a fault point, as a killed agent does, and then starts the agent again. */
@@ -103,7 +115,7 @@ export class ConfigAgent {
 
   async #start(
     faultPoint: FaultPoint = async () => undefined,
-  ): Promise<{ handler: UpgradeHandler; results: CommandResult[] }> {
+  ): Promise<{ handler: UpgradeHandler; results: CommandResult[]; environment: RunEnvironment }> {
     const store = await AttemptStore.open(this.#folder, () => undefined);
     const environment = { store, log: pino({ level: 'silent' }), faultPoint, now: Date.now };
     const component = {
@@ -116,6 +128,6 @@ export class ConfigAgent {
     const results: CommandResult[] = [];
     const reports = { onProgress: () => undefined, onResult: (result: CommandResult) => results.push(result) };
     const staging = new Staging(environment, await StagedCommands.open(this.#folder), reports.onProgress);
-    return { handler: new UpgradeHandler(environment, [component], reports, staging), results };
+    return { handler: new UpgradeHandler(environment, [component], reports, staging), results, environment };
   }
 }

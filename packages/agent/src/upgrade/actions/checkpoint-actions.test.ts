@@ -1,10 +1,11 @@
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ArtifactKind, DataRestore, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { ArtifactKind, DataRestore, HookPoint, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { byRun } from '@hoodcloud/testkit/full-run';
 import fc from 'fast-check';
 import { pino } from 'pino';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import { signState, treeOf, writeFiles } from '../../testing/chain-data.ts';
 import { ConfigAgent, type Fields } from '../../testing/upgrade/config-agent.ts';
 import { sweepCheckpoints } from '../checkpoint-expiry.ts';
@@ -13,6 +14,21 @@ import { AttemptStore } from '../record/attempt-store.ts';
 const { UPGRADE, COMPENSATE } = Operation;
 const AUTO = { checkpoint: { mode: 'auto' } };
 const DAMAGES = { checkpoint: { mode: 'auto', damageStatedBy: 'manifest' } };
+const FORK = { fork: { height: 100n } };
+const MIGRATE = {
+  name: 'migrate',
+  point: HookPoint.AFTER_INSTALL,
+  command: ['{binary}', 'up'],
+  undo: ['{binary}', 'down'],
+  timeoutMs: 5_000,
+};
+const UNMIGRATE = {
+  ...MIGRATE,
+  point: HookPoint.BEFORE_INSTALL,
+  command: ['{binary}', 'down'],
+  undo: ['{binary}', 'up'],
+  inRollback: true,
+};
 
 /** The new release converts the database, and the old one spoils a converted one. */
 async function migratingNode() {
@@ -124,6 +140,87 @@ it('goes on without a checkpoint and says so, unless one is required', async () 
   expect(done?.steps[3]?.errorMessage).toContain('no checkpoint: no chain data');
   expect((await agent.send(COMPENSATE, {}))?.errorMessage).toContain('the chain data was not restored');
   expect(host.process?.checksum).toBe(old.checksum);
+});
+
+it.each([
+  ['an upgrade', 'auto', {}, Outcome.ROLLED_BACK],
+  ['a fork', 'auto', FORK, Outcome.COMPLETED],
+  ['a fork', 'required', FORK, Outcome.ROLLED_BACK],
+])('settles %s whose checkpoint (%s) fails before or after the stop', async (_, mode, fields, outcome) => {
+  for (const isAfterStop of [false, true]) {
+    const { agent, host, old } = await migratingNode();
+    const other = openSync(join(agent.dataDir, isAfterStop ? 'schema' : '.upgrade-checkpoint'), 'a');
+    onTestFinished(() => closeSync(other));
+    const result = await agent.send(UPGRADE, { ...fields, checkpoint: { mode } });
+    expect([result?.outcome, result?.errorCode, host.process?.checksum]).toEqual(
+      outcome === Outcome.COMPLETED ? [outcome, '', agent.target] : [outcome, 'no_checkpoint', old.checksum],
+    );
+  }
+});
+
+it.each([
+  ['an undo', COMPENSATE, Outcome.ROLLED_BACK],
+  ['a rollback', UPGRADE, Outcome.COMPLETED],
+])('goes past the failed undo of a migration in %s only with a checkpoint', async (_, operation, outcome) => {
+  for (const hasCheckpoint of [true, false]) {
+    const { agent, host, schema, old, back } = await migratingNode();
+    await agent.send(UPGRADE, { ...AUTO, hooks: [MIGRATE] });
+    if (!hasCheckpoint) await agent.checkpoints().delete('first');
+    host.commandEnds.push({ code: 1 });
+    const result = await agent.send(operation, operation === UPGRADE ? { ...back, ...AUTO, hooks: [UNMIGRATE] } : {});
+    expect([result?.outcome, schema(), host.process?.checksum]).toEqual(
+      hasCheckpoint ? [outcome, '1', old.checksum] : [Outcome.FAILED_ROLLBACK, '2', undefined],
+    );
+    expect([result, ...(result?.steps ?? [])].map((one) => one?.errorMessage).join()).toContain('exited with status 1');
+  }
+});
+
+it.each([
+  [COMPENSATE, 'before-undo:take_checkpoint'],
+  [UPGRADE, 'before:restore_checkpoint'],
+])('starts nothing on half-migrated data if the checkpoint vanishes (%i, %s)', async (operation, point) => {
+  const { agent, host, back } = await migratingNode();
+  await agent.send(UPGRADE, { ...AUTO, hooks: [MIGRATE] });
+  host.commandEnds.push({ code: 1 });
+  const fields = operation === UPGRADE ? { ...back, ...AUTO, hooks: [UNMIGRATE] } : {};
+  const result = await agent.send(operation, fields, async (reached) => {
+    if (reached === point) await agent.checkpoints().delete('first');
+  });
+  expect([result?.outcome, host.process]).toEqual([Outcome.FAILED_ROLLBACK, null]);
+});
+
+it.each([
+  ['an upgrade', {}, ['ready']],
+  ['a fork', FORK, []],
+])('weighs the checkpoint against a nearly full disk during the health check of %s', async (_, fields, left) => {
+  const { agent } = await migratingNode();
+  await agent.send(UPGRADE, { ...AUTO, ...fields });
+  const store = await AttemptStore.open(agent.stateDir, () => undefined);
+  const { stateDir, dataDir } = agent;
+  const checkpoints = new Checkpoints({ stateDir: join(stateDir, 'checkpoints'), dataDir, minFreeGb: 1e6 });
+  await sweepCheckpoints({ store, log: pino({ level: 'silent' }), now: Date.now }, { checkpoints });
+  expect((await checkpoints.list()).map(({ state }) => state)).toEqual(left);
+});
+
+it('refuses before the stop if a promised checkpoint has become impossible, until a plan says so', async () => {
+  const { agent } = await migratingNode();
+  expect((await agent.plan(AUTO)).notes.join()).toContain('Checkpoint by');
+  rmSync(join(agent.dataDir, 'schema'));
+  expect([(await agent.send(UPGRADE, AUTO))?.errorCode, agent.starts()]).toEqual(['no_checkpoint', 0]);
+  expect((await agent.plan(AUTO)).notes.join()).toContain('No checkpoint');
+  expect((await agent.send(UPGRADE, { ...AUTO, attemptId: 'second' }))?.outcome).toBe(Outcome.COMPLETED);
+});
+
+it.each([
+  ['fails an upgrade', {}, 'no_checkpoint'],
+  ['does not keep a node from its fork', FORK, ''],
+])('a copy that hangs %s', async (_, fields, errorCode) => {
+  const { agent } = await migratingNode();
+  writeFileSync(join(agent.stateDir, 'cp'), '#!/bin/sh\nexec sleep 600\n', { mode: 0o755 });
+  vi.stubEnv('PATH', `${agent.stateDir}:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const result = await agent.send(UPGRADE, { ...fields, checkpoint: { mode: 'auto', timeoutMs: 300 } });
+  expect([result?.errorCode, await agent.checkpoints().list()]).toEqual([errorCode, []]);
 });
 
 it('refuses a path outside the data directory from the control plane', async () => {

@@ -6,9 +6,10 @@ import type { CheckpointPlan, CheckpointRequest } from '../../checkpoint/checkpo
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import type { ActionParams, Component, Findings, UpgradeAction } from '../executor/action.ts';
+import { withinBudget } from '../executor/time-limit.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { RequestedCheckpoint, UpgradeRequest } from '../record/upgrade-request.ts';
-import { ensureStopped } from './stop-conditions.ts';
+import { ensureStopped, requireMigrationSpace } from './stop-conditions.ts';
 import { wantedChecksum } from './wanted-checksum.ts';
 
 /** Lets a step clean up after its own time limit, instead of failing the upgrade. */
@@ -38,7 +39,11 @@ export function withCheckpoint(
   return actions.flatMap((action) => {
     if (action.name === preparedAfter) return [action, beforeStop];
     if (action.name === 'install_artifact') return [afterStop, action];
-    return [policy.restores === null && runsNewRelease(action) ? guarded(action, attempt) : action];
+    if (policy.restores !== null)
+      return [
+        hookPointOf(action.name) === 'before_install' ? undoingMigration(action, attempt, policy.restores) : action,
+      ];
+    return [runsNewRelease(action) ? guarded(action, attempt) : action];
   });
 }
 
@@ -65,7 +70,9 @@ function savingSteps(attempt: Attempt): [UpgradeAction, UpgradeAction] {
     isAlreadyDone: isTooLate,
     check: (params) => describePlan(attempt, params),
     execute: (params) =>
-      ifPossible(attempt, params, (signal) => checkpoints.prepare(attemptId, requestOf(attempt, params), signal)),
+      save(attempt, params, (signal, onPlanned) =>
+        checkpoints.prepare(attemptId, requestOf(attempt, params), signal, onPlanned),
+      ),
     compensate: () => checkpoints.abandon(attemptId),
     undoOnlyCleansUp: true,
   };
@@ -77,9 +84,11 @@ function savingSteps(attempt: Attempt): [UpgradeAction, UpgradeAction] {
       if (progress.whyNoCheckpoint !== undefined) return;
       const hasSwitched = await hasCosmovisorSwitched(record, params);
       if (!hasSwitched) await ensureStopped(params);
-      await ifPossible(attempt, params, async (signal) => {
+      await save(attempt, params, async (signal, onPlanned) => {
+        onPlanned();
         if (hasSwitched) throw new AgentError('no_checkpoint', 'Cosmovisor had already switched to the new release');
         await checkpoints.take(attemptId, signal);
+        await requireMigrationSpace(params);
       });
     },
     compensate: async (params) => {
@@ -98,7 +107,7 @@ async function hasCosmovisorSwitched({ cosmovisor }: AttemptRecord, params: Acti
 }
 
 /** @throws AgentError `no_checkpoint` if none is wanted */
-function requestOf({ policy, record }: Attempt, { configFiles, before }: ActionParams): CheckpointRequest {
+function requestOf({ policy, record }: Attempt, { configFiles, before, freeSpace }: ActionParams): CheckpointRequest {
   if (policy.mode === 'off') throw new AgentError('no_checkpoint', 'checkpoints are off for this upgrade');
   if (policy.mode === 'implied' && record.cosmovisor !== undefined) {
     throw new AgentError(
@@ -109,49 +118,85 @@ function requestOf({ policy, record }: Attempt, { configFiles, before }: ActionP
   return {
     ...policy,
     configPaths: configFiles.map(({ path }) => path),
+    migrationBytes: freeSpace?.bytes,
     mainPid: before.mainPid,
     release: before.installedChecksum,
   };
 }
 
-/** Unless a checkpoint is required, the upgrade goes on without one, and its step says why. */
-async function ifPossible(
-  { checkpoints, record, policy }: Attempt,
+/** A failure fails the upgrade if the checkpoint is owed. Otherwise the upgrade goes on, and its step says why. */
+async function save(
+  attempt: Attempt,
   params: ActionParams,
-  work: (signal: AbortSignal) => Promise<void>,
+  work: (signal: AbortSignal, onPlanned: () => void) => Promise<void>,
 ): Promise<void> {
-  const { attemptId, progress } = record;
-  const { signal, onProgress } = params;
-  const limit = AbortSignal.timeout(policy.timeoutMs);
+  const { checkpoints, record, policy } = attempt;
+  // What a plan would promise is owed even by a host that no plan has asked.
+  let isPossible = false;
+  const onPlanned = (): void => {
+    isPossible = true;
+  };
   try {
-    await work(AbortSignal.any([signal, limit]));
+    await withinBudget('saving the data', policy.timeoutMs, (limit) =>
+      work(AbortSignal.any([params.signal, limit]), onPlanned),
+    );
   } catch (error) {
-    const why = limit.aborted
-      ? `saving the data took more than ${policy.timeoutMs / 1000} s`
-      : describeError(error).message;
-    await checkpoints.delete(attemptId); // at once, because the copy may have filled the disk
-    // After Cosmovisor's switch, a refusal would start the old release on migrated data.
-    if (policy.mode === 'required' && !(await hasCosmovisorSwitched(record, params))) throw impossible(why);
-    progress.whyNoCheckpoint = why;
-    const step = progress.steps.findLast(({ state }) => state === 'intended');
-    if (step !== undefined) step.errorMessage = `no checkpoint: ${why}`;
-    onProgress(100, `no checkpoint: ${why}`);
+    const { code, message: why } = describeError(error);
+    // At once, because the copy may have filled the disk. If that fails too, the sweep deletes it later.
+    await withinBudget('deleting the checkpoint', CLEANUP_MS / 2, () => checkpoints.delete(record.attemptId), 0).catch(
+      () => undefined,
+    );
+    if (await isOwed(attempt, params, isPossible || code === 'action_timeout')) throw impossible(policy, why);
+    record.progress.whyNoCheckpoint = why;
+    noteOnStep(record, params, `no checkpoint: ${why}`);
   }
 }
 
-function impossible(why: string): AgentError {
-  return new AgentError('no_checkpoint', `the manifest requires a checkpoint of the chain data, but ${why}`);
+async function isOwed(
+  { checkpoints, record, policy }: Attempt,
+  params: ActionParams,
+  isPossible: boolean,
+): Promise<boolean> {
+  // After Cosmovisor's switch, a refusal would start the old release on migrated data.
+  if (policy.mode === 'required') return !(await hasCosmovisorSwitched(record, params));
+  if (policy.mode === 'off' || crossesFork(record, params)) return false;
+  return isPossible || checkpoints.isPromised(params.artifact.checksum);
+}
+
+/** The old release cannot go on there, so a refusal would be an outage. */
+function crossesFork({ cosmovisor }: AttemptRecord, { forFork }: ActionParams): boolean {
+  return forFork === true || cosmovisor !== undefined;
+}
+
+function noteOnStep({ progress }: AttemptRecord, { onProgress }: ActionParams, note: string): void {
+  const step = progress.steps.findLast(({ state }) => state === 'intended' || state === 'undo_intended');
+  if (step !== undefined) step.errorMessage = note;
+  onProgress(100, note);
+}
+
+function impossible({ mode }: RequestedCheckpoint, why: string): AgentError {
+  return new AgentError(
+    'no_checkpoint',
+    mode === 'required'
+      ? `the manifest requires a checkpoint of the chain data, but ${why}`
+      : `the planned checkpoint of the chain data could not be taken: ${why}. Fix that and retry, or set state_compatibility.checkpoint to off in the manifest`,
+  );
 }
 
 async function describePlan(attempt: Attempt, params: ActionParams): Promise<Findings> {
-  const { checkpoints, policy } = attempt;
+  const { checkpoints, record, policy } = attempt;
   try {
-    return {
-      notes: planNotes(await checkpoints.plan(requestOf(attempt, params), params.signal), checkpoints.keepHours),
-    };
+    const notes = planNotes(await checkpoints.plan(requestOf(attempt, params), params.signal), checkpoints.keepHours);
+    if (policy.mode === 'required') return { notes };
+    if (crossesFork(record, params))
+      return { notes: [...notes, 'If the checkpoint fails, the node crosses the fork without one.'] };
+    await checkpoints.setPromised(params.artifact.checksum, true);
+    return { notes };
   } catch (error) {
+    params.signal.throwIfAborted(); // nobody sees this answer, so it withdraws no promise
     const { message } = describeError(error);
-    if (policy.mode === 'required') throw impossible(message);
+    if (policy.mode === 'required') throw impossible(policy, message);
+    if (policy.mode !== 'off') await checkpoints.setPromised(params.artifact.checksum, false);
     const then = policy.downgradeDamages
       ? 'the node stays down, because the old release would damage the newer data'
       : 'the old release is started on the data that the new one leaves';
@@ -170,7 +215,7 @@ function planNotes(
   const keys = survey.keys.length === 0 ? '' : ` (${some(survey.keys.map((path) => basename(path)).sort())})`;
   return [
     `Checkpoint by ${method.replace('_', ' ')}: adds about ${Math.ceil(downtimeMs / 1000)} s of downtime, and uses ${bytesText(copiedBytes)}${growth}.`,
-    `The checkpoint covers ${some(survey.covered) || 'the data directory'}, and is kept for ${keepHours} hours. Keys and signing state are never restored${keys}. It is no backup against a disk failure.`,
+    `The checkpoint covers ${some(survey.covered) || 'the data directory'}, and is kept for ${keepHours} hours. Recognized keys and signing state are never restored${keys}. It is no backup against a disk failure.`,
   ];
 }
 
@@ -189,7 +234,12 @@ function guarded(action: UpgradeAction, attempt: Attempt): UpgradeAction {
   return {
     ...action,
     compensate: async (params) => {
-      await action.compensate(params);
+      await action.compensate(params).catch(async (error: unknown) => {
+        if (!isHookFailure(error) || attempt.record.progress.keepsData || (await obstacleToUndo(attempt)) !== null)
+          throw error;
+        leaveToRestore(attempt, params, error);
+        params.noteUndo?.(describeError(error).message);
+      });
       const why = wouldDamage(attempt, params) ? await obstacleToUndo(attempt) : null;
       if (why === null) return;
       attempt.record.progress.staysDown = true;
@@ -206,6 +256,41 @@ function staysDown(why: string): AgentError {
   );
 }
 
+/** The hook has ended. After any other error it may still be writing. */
+function isHookFailure(error: unknown): boolean {
+  return describeError(error).code === 'hook_failed';
+}
+
+/** The restore replaces whatever the failed undo of a migration has left. */
+function leaveToRestore({ record }: Attempt, params: ActionParams, error: unknown): void {
+  record.progress.halfMigrated = true;
+  noteOnStep(record, params, describeError(error).message);
+}
+
+function refuseHalfMigrated({ progress }: AttemptRecord): void {
+  if (!progress.halfMigrated || progress.keepsData) return;
+  throw new AgentError(
+    'hook_failed',
+    'the undo of a hook failed and the data may be half migrated, so the node stays stopped',
+  );
+}
+
+/** In a requested rollback, the undo of a migration is a step of its own. */
+function undoingMigration(action: UpgradeAction, attempt: Attempt, undoneId: string): UpgradeAction {
+  return {
+    ...action,
+    execute: (params) =>
+      action.execute(params).catch(async (error: unknown) => {
+        if (!isHookFailure(error) || !(await willRestore(attempt, undoneId, params))) throw error;
+        leaveToRestore(attempt, params, error);
+      }),
+    compensate: async (params) => {
+      refuseHalfMigrated(attempt.record);
+      await action.compensate(params);
+    },
+  };
+}
+
 async function restoreOwn(attempt: Attempt, params: ActionParams): Promise<void> {
   const { checkpoints, record } = attempt;
   // A restore that has begun is always finished.
@@ -213,6 +298,7 @@ async function restoreOwn(attempt: Attempt, params: ActionParams): Promise<void>
   const why = await obstacleToUndo(attempt);
   if (why !== null) {
     if (wouldDamage(attempt, params)) throw staysDown(why);
+    refuseHalfMigrated(record);
     return params.noteUndo?.(`the chain data was not restored, because there is no checkpoint (${why})`);
   }
   await ensureStopped(params);
@@ -220,35 +306,44 @@ async function restoreOwn(attempt: Attempt, params: ActionParams): Promise<void>
   params.noteUndo?.('the chain data was restored from its checkpoint');
 }
 
-function restoringSteps({ checkpoints, record, policy }: Attempt, undoneId: string): [UpgradeAction, UpgradeAction] {
+async function willRestore(
+  { checkpoints, record, policy }: Attempt,
+  undoneId: string,
+  params: ActionParams,
+): Promise<boolean> {
   const { restoreData } = policy;
   const isNeeded = needsRestore(policy);
-  const willRestore = async (params: ActionParams): Promise<boolean> => {
-    if (restoreData === DataRestore.NEVER) return false;
-    const release = (await checkpoints.find(undoneId))?.release ?? wantedChecksum(params);
-    const why =
-      release === wantedChecksum(params)
-        ? await checkpoints.obstacle(undoneId, record.attemptId)
-        : 'it holds the data of another release';
-    // A repeated rollback finds the old release installed, and changes nothing about who reads the data.
-    if (why === null || !isNeeded || wantedChecksum(params) === params.before.installedChecksum) return why === null;
-    throw new AgentError(
-      'checkpoint_gone',
-      `the old release may damage the newer data, and there is no checkpoint (${why}). Stay on this release, or restore the data yourself and run \`hoodcloud-agent rollback --keep-data\` on the host`,
-    );
-  };
+  if (restoreData === DataRestore.NEVER) return false;
+  const release = (await checkpoints.find(undoneId))?.release ?? wantedChecksum(params);
+  const why =
+    release === wantedChecksum(params)
+      ? await checkpoints.obstacle(undoneId, record.attemptId)
+      : 'it holds the data of another release';
+  // A repeated rollback finds the old release installed, and changes nothing about who reads the data.
+  if (why === null || !isNeeded || wantedChecksum(params) === params.before.installedChecksum) return why === null;
+  throw new AgentError(
+    'checkpoint_gone',
+    `the old release may damage the newer data, and there is no checkpoint (${why}). Stay on this release, or restore the data yourself and run \`hoodcloud-agent rollback --keep-data\` on the host`,
+  );
+}
+
+function restoringSteps(attempt: Attempt, undoneId: string): [UpgradeAction, UpgradeAction] {
+  const { checkpoints, record } = attempt;
   const always = { timeoutMs: () => RESTORE_MS, isAlreadyDone: async () => false };
   const verify: UpgradeAction = {
     ...always,
     name: 'verify_checkpoint',
-    execute: async (params) => void (await willRestore(params)),
+    execute: async (params) => void (await willRestore(attempt, undoneId, params)),
     compensate: async () => undefined, // it only reads
   };
   const restore: UpgradeAction = {
     ...always,
     name: 'restore_checkpoint',
     execute: async (params) => {
-      if (!(await willRestore(params))) return params.onProgress(100, 'the chain data is left as it is');
+      if (!(await willRestore(attempt, undoneId, params))) {
+        refuseHalfMigrated(record);
+        return params.onProgress(100, 'the chain data is left as it is');
+      }
       await ensureStopped(params);
       await checkpoints.restore(undoneId, record.attemptId);
     },

@@ -14,6 +14,8 @@ export interface AttemptProgress {
   waitsForDisk?: boolean;
   /** Set if the upgrade went on without the checkpoint that it wanted. */
   whyNoCheckpoint?: string;
+  /** The undo of a migration hook has failed, so only the checkpoint can repair the data. */
+  halfMigrated?: boolean;
   /** The agent, not Cosmovisor, has switched to the fork's release. */
   switchedForCosmovisor?: boolean;
   /** The undo left the node stopped on the new release, because the old one would damage its data. */

@@ -20,7 +20,7 @@ export interface UpgradeFindings {
 
 /**
  * Runs the `check` of each action that the upgrade would execute, with the parameters that it would have. Unlike the
- * upgrade it continues after a refusal. Nothing is written, not even the attempt's record.
+ * upgrade it continues after a refusal. Nothing is written, except that a checkpoint was promised.
  */
 export async function checkUpgrade(
   environment: RunEnvironment,
