@@ -35,7 +35,7 @@ export const chainRuntimeSchema = z.strictObject({
         'Timeout for stopping the node, in seconds. Default: 60, unless the preset sets it.',
       ),
       checkpoint_seconds: timeout.describe(
-        'Time for copying files into a checkpoint of the chain data, in seconds: once before the stop and once after it. Default: 60.',
+        'How long copying files into a checkpoint of the chain data may be expected to take, in seconds: once before the stop and once after it. A copy that has begun fails only after this long without progress. Default: 60.',
       ),
       install_seconds: timeout.describe('Timeout for installing the artifact, in seconds. Default: 30.'),
       configs_seconds: timeout.describe('Timeout for writing the config files, in seconds. Default: 30.'),

@@ -115,8 +115,9 @@ const manifestFields = z.strictObject({
         .optional()
         .describe(
           'Whether each host saves its chain data at the stop, so that a rollback can restore it. `auto`: where ' +
-            'that is possible. `required`: a node where it is not possible is not upgraded. Default: `auto` for a ' +
-            'breaking migration, where a downgrade damages the data, and for a fork of a client with a preset; ' +
+            'the plan finds that possible. `required`: a node where it is not possible is not upgraded. Default: `auto` for a ' +
+            'breaking migration, where a downgrade damages the data, and for a fork of a client with a preset, ' +
+            'as well as for its new minor versions unless it is built on CometBFT or they are declared `compatible`; ' +
             'otherwise `off`. The default is also `off` if the preset lists no chain data.',
         ),
       downgrade_damages_data: z

@@ -5,7 +5,11 @@ const besu: Preset = {
   ...executionClient('Start Besu with --rpc-http-enabled. It listens on port 8545.'),
   title: 'Besu',
   binary: 'besu',
-  chain_data: { paths: ['database', 'caches', 'DATABASE_METADATA.json', 'VERSION_METADATA.json'] },
+  // With a genesis file of its own, it refuses every downgrade.
+  chain_data: {
+    paths: ['database', 'caches', 'DATABASE_METADATA.json', 'VERSION_METADATA.json'],
+    one_way_at: 'release',
+  },
   releases: {
     github: 'besu-eth/besu',
     tag: '{version}',

@@ -5,7 +5,11 @@ const erigon: Preset = {
   ...executionClient('Add eth and net to --http.api. It listens on port 8545.'),
   title: 'Erigon',
   binary: 'erigon',
-  chain_data: { paths: ['chaindata', 'snapshots', 'downloader', 'caplin', 'txpool', 'nodes'] },
+  chain_data: {
+    // Releases and chains add databases, each in a directory of its own.
+    paths: ['chaindata', 'snapshots', 'downloader', 'caplin', 'txpool', 'nodes', 'migrations', '*/mdbx.*'],
+    one_way_at: 'minor',
+  },
   releases: {
     github: 'erigontech/erigon',
     assets: {

@@ -7,7 +7,7 @@ const lighthouse: Preset = {
   ...beaconNode('Start the beacon node with --http. It listens on port 5052.', LIGHTHOUSE_KEYS),
   title: 'Lighthouse',
   binary: 'lighthouse',
-  chain_data: { paths: ['beacon', '*/beacon'], exclude: ['beacon/network', '*/beacon/network'] },
+  chain_data: { paths: ['beacon', '*/beacon'], exclude: ['beacon/network', '*/beacon/network'], one_way_at: 'minor' },
   releases: {
     github: 'sigp/lighthouse',
     assets: {
@@ -24,7 +24,7 @@ const lighthouse: Preset = {
     { since: 'v5.3.0', oldest: 'v4.6.0' },
   ],
   hazards: [
-    'The first start may migrate the database. A rollback then needs "lighthouse db migrate" of the new binary, ' +
+    'The first start may migrate the database. Without a checkpoint, a rollback then needs "lighthouse db migrate" of the new binary, ' +
       'and is not always possible.',
     'With doppelganger protection, validators miss 2 to 3 epochs after each start.',
   ],

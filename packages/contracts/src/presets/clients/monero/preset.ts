@@ -6,7 +6,7 @@ const HASHES = 'https://www.getmonero.org/downloads/hashes.txt';
 const monero: Preset = {
   title: 'Monero',
   binary: 'monerod',
-  chain_data: { paths: ['lmdb', '*/lmdb'] },
+  chain_data: { paths: ['lmdb', '*/lmdb'], one_way_at: 'minor' },
   tested_with: ['Monero 0.18'],
   node_types: NODE_TYPES,
   endpoints: [

@@ -3,7 +3,7 @@ import { NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 const near: Preset = {
   title: 'nearcore (NEAR)',
   binary: 'neard',
-  chain_data: { paths: ['data', 'hot-data', 'cold-data'], signs_in_database: true },
+  chain_data: { paths: ['data', 'hot-data', 'cold-data'], signs_in_database: true, one_way_at: 'minor' },
   tested_with: [],
   node_types: NODE_TYPES,
   endpoints: [{ name: 'rpc', required: true, how_to_enable: 'On by default, on port 3030.' }],
