@@ -58,6 +58,7 @@ export const cometbft: Preset = {
   chain_data: {
     paths: ['data', '*.db', 'cs.wal', 'upgrade-info.json'],
     exclude: ['data/snapshots', 'snapshots'],
+    one_way_at: 'fork',
   },
   budgets: { stop_seconds: 120, start_seconds: 60 },
   releases: {
