@@ -127,6 +127,22 @@ describe('the risk to the data', () => {
     expect((await commands())[a]).toBe(DataRestore.IF_POSSIBLE);
   });
 
+  it('asks before it restores every node of a chain', async () => {
+    const { a, b, plan, request, checkpoint } = await completed();
+    const { pool } = api.database;
+    await pool.query("update nodes set chain_profile_id = 'other' where id <> all($1)", [[a, b]]);
+    const asks = async (total: number, query = '') => {
+      await pool.query('update nodes set voting_power = 10, chain_power = $1, voting_power_at = now()', [total]);
+      return (await plan(query)).needs_acknowledgement;
+    };
+    await checkpoint(a);
+    expect(await asks(20)).toBe(false);
+    await checkpoint(b);
+    expect([await asks(30), await asks(20, '?keep_data=true'), await asks(20)]).toEqual([false, false, true]);
+    expect((await request()).body).toMatchObject({ status: 409, detail: expect.stringContaining('halt the chain') });
+    expect((await request(ACCEPT)).status).toBe(200);
+  });
+
   it('needs checkpoints or an acknowledgement if the previous version damages newer data', async () => {
     const { a, b, risks, request, checkpoint, commands } = await completed({
       release_spec: json({ downgrade_damages_data: true }),

@@ -49,3 +49,29 @@ it('a group at its health gate sleeps for the time that is left after a slow eva
   expect(answer.forMs).toBeLessThanOrEqual(Date.parse(decision.until) - decidedAt - EVALUATION_MS + 1);
   expect(answer.forMs).toBeGreaterThanOrEqual(Date.parse(decision.until) - Date.now() - 1);
 });
+
+it.each([
+  ['breaking', 'paused', 'upgrade', null],
+  ['compatible', 'running', 'rollback', 'if_possible'],
+] as const)(
+  'rollback_all after a %s migration leaves the group %s',
+  async (migration_type, status, direction, restore) => {
+    const { db, pool } = database;
+    const chain = { chain_profile_id: migration_type };
+    const group_id = await insertGroup(db, { ...chain, status: 'running', failure_policy: 'rollback_all' });
+    const upgrade = { ...chain, group_id, migration_type, recovery_plan: 'Sync again.' };
+    const first = await insertRollout(db, { ...upgrade, component_index: 0, status: 'completed', succeeded_nodes: 1 });
+    await insertRolloutNode(db, first, await insertNode(db, chain), { status: 'succeeded' });
+    await insertRollout(db, { ...chain, group_id, component_index: 1, status: 'failed' });
+    const evaluate = () => updateGroupProgress(db, { chains: new ChainFiles(() => '/nonexistent') }, group_id, []);
+    await evaluate();
+    await evaluate();
+    const { rows } = await pool.query(
+      `select g.status, g.direction, n.rollback_restore as restore, g.status_reason_params->>'hint' as hint
+       from rollout_groups g, rollout_nodes n where g.id = $1 and n.rollout_id = $2`,
+      [group_id, first],
+    );
+    const hint = status === 'paused' ? expect.stringMatching(/no checkpoint.*acknowledge-state-risk/) : null;
+    expect(rows).toEqual([{ status, direction, restore, hint }]);
+  },
+);

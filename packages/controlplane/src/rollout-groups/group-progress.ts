@@ -5,9 +5,17 @@ import type { GroupSnapshot } from '@hoodcloud/domain/group/group-snapshot';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { type Database, type Db, databaseNow, json } from '../db/database.ts';
 import { requestForGroup } from '../rollouts/control/request-control.ts';
+import {
+  isCovered,
+  loadRollbackNodes,
+  type RollbackNode,
+  riskToAcknowledge,
+} from '../rollouts/control/rollback-nodes.ts';
 import { beginComponent, beginQueuedComponent } from '../rollouts/create/begin-component.ts';
 import { actorOf } from '../rollouts/progress/rollout-progress.ts';
 import { nameNodesOf } from '../rollouts/store/name-nodes.ts';
+import { writeRestores } from '../rollouts/store/request-rollbacks.ts';
+import { lockRollout } from '../rollouts/store/rollout-row.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { retryableOnly } from '../temporal/activity-errors.ts';
 import type { GroupActivities, GroupAnswer, SignalledGroupControl } from '../workflows/activity-types.ts';
@@ -35,12 +43,33 @@ export async function updateGroupProgress(
     const now = await databaseNow(tx);
     const group = await storeSignalledGroupControls(tx, locked, controlsByHand, now);
     const snapshot = await loadGroupSnapshot(tx, group, now);
-    const decision = await nameNodesOf(tx, decideGroup(snapshot, now));
+    const decision = await nameNodesOf(tx, await decideWithRisk(tx, sources, snapshot, now));
     const moved = await applyStatus(tx, group, decision, snapshot);
     await rememberDecision(tx, group.id, decision, now);
     if (moved.stage || moved.host_by_host) await cancelUnneededComponents(tx, sources, moved, snapshot);
     return obey(tx, sources, moved, decision, now);
   });
+}
+
+/** A rollback by the failure policy is checked like an operator's, and holds the agents to the same terms. */
+async function decideWithRisk(
+  tx: Db,
+  { chains }: Pick<TargetSources, 'chains'>,
+  snapshot: GroupSnapshot,
+  now: number,
+): Promise<GroupDecision> {
+  const decision = decideGroup(snapshot, now);
+  if (decision.kind !== 'roll_back') return decision;
+  const accepted: RollbackNode[][] = [];
+  for (const [, { id }] of [...(await componentRollouts(tx, snapshot.group.id))].sort(([a], [b]) => a - b)) {
+    const rollout = await lockRollout(tx, id);
+    const nodes = (await loadRollbackNodes(tx, chains, rollout)).filter(isCovered);
+    const rollbackRisk = riskToAcknowledge(rollout, nodes);
+    if (rollbackRisk !== null) return decideGroup({ ...snapshot, rollbackRisk }, now);
+    accepted.push(nodes);
+  }
+  await writeRestores(tx, accepted.flat());
+  return decision;
 }
 
 /** Writes the decision's status if it differs from the row's. */

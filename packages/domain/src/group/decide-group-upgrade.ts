@@ -70,7 +70,11 @@ const POLICIES: Readonly<Record<FailurePolicy, Policy>> = {
       : components.filter(isUpgraded).length;
     return { kind: 'finish', status: upgraded > 0 ? 'partial' : 'failed', reason: why };
   },
-  rollback_all: (_, why) => ({ kind: 'roll_back', reason: why }),
+  rollback_all: ({ snapshot: { rollbackRisk } }, why) => {
+    if (rollbackRisk === undefined) return { kind: 'roll_back', reason: why };
+    const hint = `The group was not rolled back, because ${rollbackRisk}`;
+    return pauseGroup({ ...why, params: { ...why.params, hint } });
+  },
   manual: (_, why) => pauseGroup(why),
 };
 

@@ -13,6 +13,8 @@ export interface GroupSnapshot {
   readonly controls: readonly RolloutGroupControl[];
   /** Missing heartbeats before this time are due to a control plane outage. Omitted when no outage is known. */
   readonly silenceCountsFrom?: number;
+  /** The risk to the data that a person must accept before a rollback. Loaded only when the policy calls for one. */
+  readonly rollbackRisk?: string;
 }
 
 export interface GroupFacts {

@@ -10,6 +10,10 @@ export interface RollbackRiskFacts {
   readonly migrationType: MigrationType;
   /** The manifest or the preset says that the previous version damages newer data. */
   readonly damagesData: boolean;
+  /** They say that it may be unable to open that data. */
+  readonly isOneWay: boolean;
+  /** Every node of the chain has a checkpoint that this rollback would restore. */
+  readonly restoresWholeChain: boolean;
   /** When the checkpoint of this upgrade was taken, in RFC 3339; null if the host has none. */
   readonly checkpointAt: string | null;
   /** The operator wants the data left as it is. */
@@ -25,18 +29,21 @@ export interface RollbackRisk {
 }
 
 /** What a rollback does to the chain data of one node. */
-export function rollbackRisk({ migrationType, damagesData, checkpointAt, keepData }: RollbackRiskFacts): RollbackRisk {
-  const isBreaking = migrationType === 'breaking';
+export function rollbackRisk(facts: RollbackRiskFacts): RollbackRisk {
+  const { migrationType, damagesData, isOneWay, restoresWholeChain, checkpointAt, keepData } = facts;
   if (checkpointAt !== null && !keepData) {
+    const blocks = restoresWholeChain
+      ? 'as on every other node of the chain. That can lose the later blocks and halt the chain. Roll out a fixed release instead, or keep the data (--keep-data) if the previous version can read it'
+      : 'and later blocks must come from peers';
     return {
       risk: 'checkpoint',
-      message: `The data returns to the checkpoint of ${checkpointAt}, and later blocks must come from peers. Keys and signing state stay current.`,
-      needsAcknowledgement: isBreaking,
-      restore: isBreaking || damagesData ? 'required' : 'if_possible',
+      message: `The data returns to the checkpoint of ${checkpointAt}, ${blocks}. Keys and signing state stay current.`,
+      needsAcknowledgement: migrationType === 'breaking' || restoresWholeChain,
+      restore: isOneWay ? 'required' : 'if_possible',
     };
   }
   const restore = keepData ? 'never' : 'if_possible';
-  if (isBreaking || damagesData) {
+  if (isOneWay) {
     const effect = damagesData
       ? 'is known to damage the migrated data'
       : 'may not read the migrated data, and may damage it';

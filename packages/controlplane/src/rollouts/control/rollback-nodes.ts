@@ -8,7 +8,8 @@ import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-sta
 import { sql } from 'kysely';
 import { type Db, databaseNow } from '../../db/database.ts';
 import { isOnline } from '../../nodes/liveness.ts';
-import { checkpointPolicyOf } from '../release/rollout-checkpoints.ts';
+import { isWholeChain } from '../../nodes/whole-chain.ts';
+import { checkpointPolicyOf, leavesOneWayData } from '../release/rollout-checkpoints.ts';
 import { loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles } from '../snapshot/chain-facts.ts';
 import { CHANGED_BY } from '../store/newer-rollouts.ts';
@@ -55,6 +56,12 @@ export async function loadRollbackNodes(
             or (mine.status = 'failed' and mine.attempt_direction = 'rollback'))`.execute(db);
   const { preset = null } = await loadCommandSettings(chains, rollout);
   const now = new Date(await databaseNow(db));
+  const restored = rows.filter((row) => row.changedBy === null && checkpointOf(rollout, row, now));
+  const restoresWholeChain = await isWholeChain(
+    db,
+    rollout,
+    restored.map(({ nodeId }) => nodeId),
+  );
   return rows
     .map((row) => ({
       ...row,
@@ -62,6 +69,8 @@ export async function loadRollbackNodes(
       ...rollbackRisk({
         migrationType: rollout.migration_type,
         damagesData: Boolean(checkpointPolicyOf(rollout, preset, row.previousVersion)?.damageStatedBy),
+        isOneWay: leavesOneWayData(rollout, preset, row.previousVersion),
+        restoresWholeChain,
         checkpointAt: checkpointOf(rollout, row, now)?.taken_at ?? null,
         keepData,
       }),
@@ -101,17 +110,23 @@ export async function acceptRollbackRisk(
   if (nodeId !== undefined && !acknowledged && !keepData) return;
   const all = await loadRollbackNodes(tx, chains, rollout, keepData);
   const nodes = all.filter((node) => (nodeId === undefined ? isCovered(node) : node.nodeId === nodeId));
+  const message = riskToAcknowledge(rollout, nodes);
+  if (message === null || acknowledged) return writeRestores(tx, nodes);
+  throw new ControlRefusedError(nodeId === undefined ? 'rollback' : 'retry', {
+    code: 'state_risk_not_acknowledged',
+    message,
+  });
+}
+
+/** What a person must accept before these nodes are rolled back; null if nothing. */
+export function riskToAcknowledge(rollout: RolloutRow, nodes: readonly RollbackNode[]): string | null {
   const risky = nodes.filter(({ needsAcknowledgement }) => needsAcknowledgement);
   const worst = risky.find(({ risk }) => risk !== 'checkpoint') ?? risky[0];
-  if (worst === undefined || acknowledged) return writeRestores(tx, nodes);
-  const message = [
+  if (worst === undefined) return null;
+  return [
     `${rollout.binary_name} ${rollout.target_version} migrates the chain data of ${namesText(risky.map(({ name }) => name))}.`,
     `On ${worst.name}: ${worst.message}`,
     'To roll back anyway, set acknowledge_state_risk (--acknowledge-state-risk).',
     ...(rollout.recovery_plan === null ? [] : [`Recovery plan: ${rollout.recovery_plan.trim()}`]),
   ].join(' ');
-  throw new ControlRefusedError(nodeId === undefined ? 'rollback' : 'retry', {
-    code: 'state_risk_not_acknowledged',
-    message,
-  });
 }
