@@ -63,7 +63,7 @@ export const REASONS = {
   },
   component_unhealthy: {
     severity: 'warning',
-    sentence: '{binary} was upgraded, but these nodes are still not healthy after {seconds} s: {node}.',
+    sentence: '{binary} was upgraded, but these nodes are still not healthy after {seconds} s: {node}.{hint?}',
   },
   component_failed: { severity: 'warning', sentence: '{binary} was not upgraded: {why}{hint?}' },
   component_paused: { severity: 'warning', sentence: '{binary} is paused: {why}{hint?}' },
