@@ -32,6 +32,12 @@ export const GENERATORS = [
     needs: 'tools/generate/state-machines.ts',
   },
   {
+    name: 'guards',
+    command: ['npx', 'tsx', 'tools/generate/guards.ts'],
+    outputs: ['docs/reference/guards.md'],
+    needs: 'tools/generate/guards.ts',
+  },
+  {
     name: 'why-it-waits',
     command: ['npx', 'tsx', 'tools/generate/why-it-waits.ts'],
     outputs: ['docs/reference/why-it-waits.md'],

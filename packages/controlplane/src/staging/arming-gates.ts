@@ -31,7 +31,7 @@ export async function loadArmingGates(
   if (snapshot === null) return null;
   const { rollout, chain, quorum, fleet } = snapshot;
   const context = decisionContext(snapshot, now.getTime());
-  const candidates = new Map(snapshot.nodes.map((row) => [row.nodeId, { row, purpose: 'first' as const }]));
+  const candidates = new Map(snapshot.nodes.map((row) => [row.nodeId, { row, purpose: 'upgrade' as const }]));
   const at = expectedAt(rollout.startAtHeight ?? 0, chain);
   const pins = await loadPins(tx, binary_name, [...candidates.keys()]);
   const scheme = await chains.versionScheme?.(chain_profile_id, binary_name);

@@ -46,7 +46,7 @@ function notStartedReasons(why: RolloutExplanation, row: RolloutNodeFacts): Reas
 function otherReasons(why: RolloutExplanation, row: RolloutNodeFacts): Reason[] {
   const isItsTurn = why.turn !== null && row.batchIndex <= why.turn.batch;
   if (!isItsTurn || !why.holds.some(({ code }) => stopsAllNodes(code))) return [];
-  return gateReasons(why, row, 'first').filter(({ code }) => !stopsAllNodes(code));
+  return gateReasons(why, row, 'upgrade').filter(({ code }) => !stopsAllNodes(code));
 }
 
 function notRolledBackReasons(why: RolloutExplanation, row: RolloutNodeFacts): Reason[] {
@@ -64,7 +64,7 @@ function pendingReasons(why: RolloutExplanation, row: RolloutNodeFacts): Reason[
     const params = { batch: row.batchIndex, before, count: turn.inFlight, open: turn.notBegun };
     return [reason('batch_waits', params), ...ahead(why)];
   }
-  const inTheWay = gateReasons(why, row, 'first');
+  const inTheWay = gateReasons(why, row, 'upgrade');
   if (inTheWay.length > 0) return inTheWay;
   const ofStrategy = ahead(why).filter(({ nodeIds }) => nodeIds === undefined);
   return ofStrategy.length > 0 ? ofStrategy : [reason('batch_started', { batch: row.batchIndex })];

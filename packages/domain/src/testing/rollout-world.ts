@@ -180,7 +180,7 @@ export class RolloutWorld {
     if (evaluateAttemptStart({ rollout, controls, row, attempt: child.attempt, now }).kind !== 'start')
       return 'nothing';
     const isOffline = !this.fleet.get(row.nodeId)?.online;
-    if (isOffline && purposeOf(row) === 'first') {
+    if (isOffline && purposeOf(row) === 'upgrade') {
       this.#leaveOut(row, 'agent_offline');
       return 'skipped';
     }

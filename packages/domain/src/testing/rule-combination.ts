@@ -1,8 +1,9 @@
+import { START_GATE_NAMES, type StartGateName } from '../guards/guard-table.ts';
 import type { OverridableRule } from '../policy/rule-override.ts';
 import type { ReasonCode } from '../reasons/reasons.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
 import type { StartPurpose } from '../rollout/gates/start-gate.ts';
-import { heldRules, START_GATE_NAMES, type StartGateName } from '../rollout/gates/start-gates.ts';
+import { heldRules } from '../rollout/gates/start-gates.ts';
 import type { RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { aControl, aNode, aRow, aSnapshot, ended, type SnapshotParts } from './snapshot-builder.ts';
 import { type HoldingFacts, WHAT_HOLDS } from './what-holds.ts';
@@ -22,7 +23,7 @@ export interface CombinationAnswer {
 
 /** The row of node `a` for this kind of start. A rollback gets an expired offer, so that its batch is in progress. */
 function rowFor(purpose: StartPurpose): RolloutNodeFacts {
-  if (purpose === 'first') return aRow('a');
+  if (purpose === 'upgrade') return aRow('a');
   if (purpose === 'retry') return ended('a', 'failed', { requestedAttempt: 2 });
   return ended('a', 'succeeded', { requestedAttempt: 2, attemptDirection: 'rollback', offeredAt: 1 });
 }
@@ -50,7 +51,7 @@ function partsOf(gates: readonly StartGateName[], purpose: StartPurpose): Snapsh
 /** How a gate can be overridden for one rollout; null if it cannot. */
 export function waysAround(gate: StartGateName): 'force' | OverridableRule | null {
   if (gate === 'chain_halted') return 'force';
-  return heldRules(aSnapshot(partsOf([gate], 'first')), ASKED_AT)[0]?.rule ?? null;
+  return heldRules(aSnapshot(partsOf([gate], 'upgrade')), ASKED_AT)[0]?.rule ?? null;
 }
 
 /** The overrides or controls that open the gate. Overrides expire at `expiresAt`. */

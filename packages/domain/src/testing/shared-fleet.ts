@@ -96,7 +96,7 @@ export class SharedFleet {
 
   #reserve(world: RolloutWorld, row: RolloutNodeFacts): boolean {
     const context = { ...decisionContext(world.snapshot(), world.now), offered: [] };
-    const purpose = row.attemptDirection === 'rollback' ? 'rollback' : row.status === 'pending' ? 'first' : 'retry';
+    const purpose = row.attemptDirection === 'rollback' ? 'rollback' : row.status === 'pending' ? 'upgrade' : 'retry';
     const { holds, stop } = askGates({ row, purpose }, { ...context, underway: context.inFlight.length, chosen: [] });
     const open = stop === null && holds.length === 0;
     if (!open) this.figures.givenUp += 1;

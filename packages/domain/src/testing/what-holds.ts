@@ -1,7 +1,7 @@
+import type { StartGateName } from '../guards/guard-table.ts';
 import type { ChainFacts } from '../health/chain-height.ts';
 import type { ReasonCode } from '../reasons/reasons.ts';
 import type { StartPurpose } from '../rollout/gates/start-gate.ts';
-import type { StartGateName } from '../rollout/gates/start-gates.ts';
 import type { FleetNodeFacts, RolloutFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { WEEKDAYS } from '../time/weekly-window.ts';
@@ -36,9 +36,9 @@ export interface WhatHolds {
   readonly neverWith?: Readonly<Partial<Record<StartGateName, string>>>;
 }
 
-const ALL: readonly StartPurpose[] = ['first', 'retry', 'rollback'];
-const FORWARD: readonly StartPurpose[] = ['first', 'retry'];
-const FIRST: readonly StartPurpose[] = ['first'];
+const ALL: readonly StartPurpose[] = ['upgrade', 'retry', 'rollback'];
+const FORWARD: readonly StartPurpose[] = ['upgrade', 'retry'];
+const FIRST: readonly StartPurpose[] = ['upgrade'];
 const TAKES_NOTHING_AWAY = 'a node that is down is already counted, so upgrading it costs nothing';
 
 /** A row that is about to start, so that it counts as in progress. */

@@ -1,3 +1,4 @@
+import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { AgentError } from '../../errors/agent-error.ts';
 import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import type { HookRunner } from './hook-contract.ts';
@@ -222,7 +223,7 @@ export interface LockWait {
   /** Called after each failed try. It may throw to end the wait. */
   readonly onWait: (note: string) => void;
   /** What the coming stop is for; absent in an undo. */
-  readonly beforeStop?: { readonly artifact: WantedArtifact; readonly atFork: boolean };
+  readonly beforeStop?: { readonly artifact: WantedArtifact; readonly purpose: Purpose };
 }
 
 export interface StartOptions {

@@ -112,9 +112,8 @@ export class PodAdapter implements RuntimeAdapter {
 
   async lockInstaller(_: string, wait: LockWait): Promise<void> {
     if (wait.beforeStop === undefined || (await this.isHeld())) return;
-    const { artifact, atFork } = wait.beforeStop;
+    const { artifact, purpose } = wait.beforeStop;
     const image = (await this.#pulls.find(artifact.checksum)) ?? (await imageFor(artifact, []));
-    const purpose = atFork ? 'fork' : artifact.definition?.undoesAttemptId ? 'rollback' : 'upgrade';
     await awaitTurn(this.#parts, { image, purpose }, wait);
   }
 

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { type LockWait, RuntimeError } from '../contract/runtime-adapter.ts';
 import { type PodParts, requirePod } from './pod-parts.ts';
 import type { PodImage } from './pod-record.ts';
@@ -10,7 +11,7 @@ const POLL_MS = 1_000;
 
 export interface PlannedStop {
   readonly image: PodImage;
-  readonly purpose: 'upgrade' | 'rollback' | 'fork';
+  readonly purpose: Purpose;
 }
 
 type Turn = { readonly method: 'evict' | 'in_place' } | { readonly waitsFor: string };

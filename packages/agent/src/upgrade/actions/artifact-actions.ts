@@ -104,7 +104,7 @@ async function verify(params: ActionParams): Promise<ArtifactHandle | null> {
   const { runtime, artifact, signal } = params;
   await runtime.requireReady();
   // A shortage that may pass must not disarm a fork. The stop checks again.
-  if (!params.atFork) await requireMigrationSpace(params);
+  if (params.purpose !== 'fork') await requireMigrationSpace(params);
   const handle = await runtime.findAcquiredArtifact(knownArtifact(params));
   if (handle !== null) await runtime.verifyArtifact(handle, signal, params.onTrialOutput);
   if (handle !== null || (await runtime.isArtifactInstalled(requireWantedChecksum(params)))) return handle;

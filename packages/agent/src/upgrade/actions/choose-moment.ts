@@ -1,3 +1,4 @@
+import { applies } from '@hoodcloud/domain/guards/guard-table';
 import { LONGEST_MOMENT_WAIT_MS } from '@hoodcloud/domain/signing/stop-moment';
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
@@ -20,16 +21,15 @@ interface Attempt {
 }
 
 /**
- * Lets a validator wait for the moment at which its restart costs least. Forks and rollbacks do not wait. The step comes
+ * Lets a validator wait for the moment at which its restart costs least. The step comes
  * before the duty checks, whose answer must still hold at the stop.
  */
 export function withChosenMoment(actions: readonly UpgradeAction[], attempt: Attempt): readonly UpgradeAction[] {
   const { component, record, request } = attempt;
   const isLater = ({ name }: Pick<UpgradeAction, 'name'>): boolean =>
     name === 'stop_node' || hookPointOf(name) === 'duty';
-  // Only a rollback comes without probes.
-  if (request.isFork || request.healthProbes === null || record.progress.steps.some(isLater)) return actions;
-  const wait = component.momentWait?.(request.healthProbes.probes);
+  if (!applies('signing_moment', request.purpose) || record.progress.steps.some(isLater)) return actions;
+  const wait = request.healthProbes && component.momentWait?.(request.healthProbes.probes);
   if (!wait) return actions;
   return actions.toSpliced(actions.findIndex(isLater), 0, {
     name: 'choose_moment',

@@ -3,6 +3,7 @@ import { basename, dirname, isAbsolute, join } from 'node:path';
 import type { Preset, Query, Recognition } from '@hoodcloud/contracts/presets/clients/preset';
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
+import { applies } from '@hoodcloud/domain/guards/guard-table';
 import { optionValues } from '../../discovery/commands/arguments.ts';
 import { variablesOf } from '../../discovery/commands/unit-command.ts';
 import { type ClientFacts, forkSign, needsBinaryBanner } from '../../discovery/rules/fork-signs.ts';
@@ -14,7 +15,7 @@ import type { ActionParams } from '../executor/action.ts';
 
 export type ClientCheck = Pick<
   ActionParams,
-  'preset' | 'probes' | 'healthProbes' | 'artifact' | 'atFork' | 'signal'
+  'preset' | 'probes' | 'healthProbes' | 'artifact' | 'purpose' | 'signal'
 > & {
   readonly runtime: Pick<ActionParams['runtime'], 'status' | 'installedOutput' | 'listedPaths'>;
 };
@@ -30,7 +31,7 @@ const TIMEOUT_MS = 3_000;
 export async function checkClient(check: ClientCheck): Promise<string[]> {
   const preset = presetNamed(check.preset);
   const client = RECOGNITIONS.find((one) => one.preset === check.preset);
-  if (preset === null || client === undefined || check.atFork) return [];
+  if (preset === null || client === undefined || !applies('host_checks', check.purpose)) return [];
   const [facts, notes] = await Promise.all([factsOf(client, check), heightNotes(preset, check)]);
   requireFilesInUse(client, preset, facts.args, check);
   const sign = forkSign(client, facts);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hookStepBudgetMs } from '@hoodcloud/domain/attempt/activity-timeouts';
+import { applies } from '@hoodcloud/domain/guards/guard-table';
 import { askAgainInMs, blockingDuty, freeInSeconds, nextWindowText } from '@hoodcloud/domain/node/node-duty';
 import { type BeaconDuty, hookStepName, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
@@ -33,7 +34,8 @@ export function dutyQuestion(hook: VendorHook): UpgradeAction {
   return {
     name: hookStepName(hook),
     timeoutMs: () => hookStepBudgetMs(hook),
-    isAlreadyDone: async ({ runtime, atFork }) => atFork === true || (await runtime.status()).mainPid === null,
+    isAlreadyDone: async ({ runtime, purpose }) =>
+      !applies('duty_checks', purpose) || (await runtime.status()).mainPid === null,
     // A command is not run for a plan, because only the Beacon API is known to change nothing.
     check: async (params) => {
       const busy = hook.beacon && (await askBeacon({ ...hook, timeoutMs: PLAN_TIMEOUT_MS }, hook.beacon, params));

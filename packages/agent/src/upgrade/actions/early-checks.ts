@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
+import { applies } from '@hoodcloud/domain/guards/guard-table';
 import { AgentError } from '../../errors/agent-error.ts';
 import { metricNameOf, probeOf, selectSamples } from '../../probes/component-probes.ts';
 import type { ActionParams, ConfigFileToWrite, HostDifference, UpgradeAction } from '../executor/action.ts';
@@ -10,7 +11,7 @@ import { checkClient } from './client-check.ts';
 const PATIENCE_MS = 6_000;
 const RETRY_MS = 500;
 
-export type ProbeCheck = Pick<ActionParams, 'probes' | 'healthProbes' | 'before' | 'atFork'>;
+export type ProbeCheck = Pick<ActionParams, 'probes' | 'healthProbes' | 'before' | 'purpose'>;
 
 /** Makes the client and probe checks part of the first action, so that a refusal comes before any download or backup. */
 export function withProbeCheck(action: UpgradeAction): UpgradeAction {
@@ -66,10 +67,10 @@ async function requireProbeValues(check: ProbeCheck): Promise<string | null> {
 
 /** Null if nothing from this source is missing, or if the node is at a fork and must be swapped whatever it answers. */
 async function neverReported(
-  { probes, healthProbes, atFork }: ProbeCheck,
+  { probes, healthProbes, purpose }: ProbeCheck,
   source: 'probes' | 'prometheus',
 ): Promise<string | null> {
-  if (probes === undefined || healthProbes === undefined || atFork) return null;
+  if (probes === undefined || healthProbes === undefined || !applies('host_checks', purpose)) return null;
   const wanted = healthProbes.probes;
   const sourceOf = (selector: string) => (probeOf(metricNameOf(selector), wanted) ? 'probes' : 'prometheus');
   const unseen = healthProbes.requiredSeries.filter(
@@ -90,7 +91,7 @@ async function neverReported(
 
 type HostCheck = Pick<
   ActionParams,
-  'hostDifferences' | 'healthProbes' | 'probes' | 'atFork' | 'forFork' | 'configFiles' | 'takesCheckpoint'
+  'hostDifferences' | 'healthProbes' | 'probes' | 'purpose' | 'configFiles' | 'takesCheckpoint'
 >;
 
 /** Makes the comparison with agent.yaml part of the first action, so that no node is restarted for nothing. */
@@ -115,7 +116,7 @@ export function withHostCheck(action: UpgradeAction): UpgradeAction {
  * @throws AgentError `host_changed`
  */
 export async function checkHost(check: HostCheck): Promise<string[]> {
-  const differences = check.atFork ? [] : ((await check.hostDifferences?.()) ?? []);
+  const differences = applies('host_checks', check.purpose) ? ((await check.hostDifferences?.()) ?? []) : [];
   const fatal = differences.filter((difference) => dooms(difference, check));
   if (fatal.length > 0) throw new AgentError('host_changed', fatal.map(({ text }) => text).join('; '));
   return differences.map(({ text }) => text);
@@ -123,11 +124,11 @@ export async function checkHost(check: HostCheck): Promise<string[]> {
 
 function dooms(difference: HostDifference, check: HostCheck): boolean {
   const { breaks } = difference;
-  const { healthProbes, configFiles, probes, takesCheckpoint, forFork } = check;
+  const { healthProbes, configFiles, probes, takesCheckpoint, purpose } = check;
   if (configFiles.some((file) => resolves(file, difference))) return false;
   if (breaks === 'install' || breaks === 'checkpoint') return breaks === 'install' || takesCheckpoint === true;
   // A node that is not armed is certain to miss its fork, whereas a port can still be corrected while it is armed.
-  if (forFork || healthProbes === undefined) return false;
+  if (purpose === 'arming' || healthProbes === undefined) return false;
   // An endpoint that has never answered may be one that only the new version opens.
   if (breaks === 'probe')
     return healthProbes.requiredSeries.some((one) => probes?.hasMatched(one, healthProbes.probes));

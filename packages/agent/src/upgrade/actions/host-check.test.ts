@@ -11,7 +11,7 @@ const unit = (name: string, content: string, restoreFrom?: string) => ({
 
 it.each<[HostDifference['breaks'], string, object, unknown]>([
   ['install', 'an upgrade', {}, 'host_changed'],
-  ['install', 'the swap at a fork', { atFork: true }, []],
+  ['install', 'the swap at a fork', { purpose: 'fork' }, []],
   ['health', 'an upgrade', {}, 'host_changed'],
   ['health', 'a rollback', { healthProbes: undefined }, ['it differs']],
   [
@@ -31,9 +31,9 @@ it.each<[HostDifference['breaks'], string, object, unknown]>([
   ['probe', 'an upgrade that needs no value first', { healthProbes: create(HealthProbesSchema) }, ['it differs']],
   ['checkpoint', 'an upgrade with one', { takesCheckpoint: true }, 'host_changed'],
   ['checkpoint', 'an upgrade without one', {}, ['it differs']],
-  ['health', 'the arming for a fork', { forFork: true }, ['it differs']],
-  ['probe', 'the arming for a fork', { forFork: true, probes: { hasMatched: () => true } }, ['it differs']],
-  ['install', 'the arming for a fork', { forFork: true }, 'host_changed'],
+  ['health', 'the arming for a fork', { purpose: 'arming' }, ['it differs']],
+  ['probe', 'the arming for a fork', { purpose: 'arming', probes: { hasMatched: () => true } }, ['it differs']],
+  ['install', 'the arming for a fork', { purpose: 'arming' }, 'host_changed'],
   ['install', 'a unit that starts the binary', unit('geth.service', 'ExecStart=/bin/geth --http'), ['it differs']],
   ['install', 'a drop-in that starts it', unit('geth.service.d/a.conf', 'ExecStart=/bin/geth'), ['it differs']],
   ['install', 'a unit that starts another', unit('geth.service', 'ExecStart=/bin/geth2'), 'host_changed'],

@@ -33,7 +33,7 @@ function height(path: string, request: { method?: string; endpoint?: string } = 
 
 function check(wanted: MessageInitShape<typeof HealthProbesSchema>, changes: Partial<ProbeCheck> = {}) {
   const healthProbes = create(HealthProbesSchema, wanted);
-  return checkProbes({ probes, healthProbes, before: RUNNING, atFork: false, ...changes });
+  return checkProbes({ probes, healthProbes, before: RUNNING, purpose: 'upgrade', ...changes });
 }
 
 it.each([
@@ -78,6 +78,6 @@ it('gives a node that is just starting a moment to answer before the first actio
 });
 
 it('never holds up the swap at a fork', async () => {
-  expect(await check(height('result.block'), { atFork: true })).toEqual([]);
+  expect(await check(height('result.block'), { purpose: 'fork' })).toEqual([]);
   expect(server.requests).toEqual([]);
 });

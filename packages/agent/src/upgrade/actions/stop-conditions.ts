@@ -11,11 +11,11 @@ export const LOCK_WAIT_MS = 180_000;
 
 /** Hooks, duties or the wait for a height lie between the first checks and the stop, so they are made again. */
 export async function requireStopConditions(params: ActionParams): Promise<void> {
-  const { runtime, budgets, atFork } = params;
+  const { runtime, budgets, purpose } = params;
   if (await isStopUnderWay(params)) return;
   await withinBudget('stop_node', budgets.verifyMs, async () => {
     await Promise.all([
-      atFork && runtime.requireOnlyInstance ? runtime.requireOnlyInstance() : runtime.requireReady(),
+      purpose === 'fork' && runtime.requireOnlyInstance ? runtime.requireOnlyInstance() : runtime.requireReady(),
       requireMigrationSpace(params),
     ]);
   });
@@ -50,7 +50,7 @@ export function withInstallReady(
   const duties = actions.filter(({ name }) => timesTheStop(name));
   const prepare = async (params: ActionParams): Promise<void> => {
     const { runtime, backupDir, budgets } = params;
-    if (!params.atFork && !(await isStopUnderWay(params))) {
+    if (params.purpose !== 'fork' && !(await isStopUnderWay(params))) {
       await withinBudget('backup_state', budgets.backupMs, async (signal) =>
         runtime.refreshBackup?.(knownArtifact(params), backupDir, signal),
       );
@@ -76,7 +76,7 @@ export function withInstallReady(
 
 /** @returns whether it had to wait */
 export async function lockInstaller(
-  { runtime, backupDir, onProgress, artifact, atFork = false }: ActionParams,
+  { runtime, backupDir, onProgress, artifact, purpose }: ActionParams,
   longestMs: number,
   stop?: { readonly due: AbortSignal | undefined },
 ): Promise<boolean> {
@@ -86,7 +86,7 @@ export async function lockInstaller(
     if (note !== reported) onProgress(0, note);
     reported = note;
   };
-  await runtime.lockInstaller?.(backupDir, { longestMs, onWait, ...(stop && { beforeStop: { artifact, atFork } }) });
+  await runtime.lockInstaller?.(backupDir, { longestMs, onWait, ...(stop && { beforeStop: { artifact, purpose } }) });
   return reported !== null;
 }
 

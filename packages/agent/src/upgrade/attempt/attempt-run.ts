@@ -66,7 +66,7 @@ export async function runAttempt(
     way === 'upgrade'
       ? givingWay(withChosenMoment(adapted(actionsWith(request.hooks)), { component, record, request, log, now }), due)
       : actionsOfConfirmation(request.hooks);
-  const params = { ...(await paramsOfAttempt(environment, component, record, request)), atFork: request.isFork };
+  const params = { ...(await paramsOfAttempt(environment, component, record, request)), purpose: request.purpose };
   const { hooks } = request;
   const execution: Execution = {
     actions: withReservation(
@@ -112,7 +112,7 @@ export async function adapterOfActions(
     return (actions) => withCheckpoint(underCosmovisor(actions, fork), component, record, request, preparedAfter);
   }
   // A node that has halted for a fork needs its restart whatever becomes of later plans.
-  const layout = request.isFork ? undefined : cosmovisor?.layout;
+  const layout = request.purpose === 'fork' ? undefined : cosmovisor?.layout;
   return (actions) =>
     withCheckpoint(layout ? keepingPlans(actions, layout, request) : actions, component, record, request);
 }
@@ -133,7 +133,7 @@ export async function paramsOfAttempt(
     probes: component.probes,
     hostDifferences: component.hostDifferences,
     takesCheckpoint: dependsOnDataDir(request.checkpoint),
-    forFork: request.isFork,
+    purpose: request.purpose === 'fork' ? 'arming' : request.purpose,
     preset: request.preset,
     healthProbes: request.healthProbes ?? undefined,
     artifact: artifactFor(request.artifact, record.cosmovisor),

@@ -1,4 +1,5 @@
 import { HOOK_END_MS } from '@hoodcloud/domain/attempt/activity-timeouts';
+import { applies } from '@hoodcloud/domain/guards/guard-table';
 import { hookStepName, isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
@@ -100,11 +101,11 @@ export class Draining {
     const drain: UpgradeAction = {
       name: 'drain_node',
       timeoutMs: () => drainMs + MARGIN_MS,
-      leavesNothingInDoubt: () => this.#execution.params.atFork === true, // saves a write there
+      leavesNothingInDoubt: () => !applies('drain', this.#execution.params.purpose), // saves a write there
       isAlreadyDone: async () => false,
-      execute: async ({ atFork, runtime, onProgress }) => {
+      execute: async ({ purpose, runtime, onProgress }) => {
         this.#hold();
-        if (atFork || (await runtime.status()).mainPid === null) return;
+        if (!applies('drain', purpose) || (await runtime.status()).mainPid === null) return;
         await rotation.drained({ signal: due, report: (note) => onProgress(0, note) });
         // An upgrade gives way to the swap. A restart that arms that swap must not fail.
         if (this.#isInEffect('verify_artifact')) due?.throwIfAborted();
@@ -121,7 +122,7 @@ export class Draining {
     const hook = hooks.find((one) => hookStepName(one) === action.name && isDrainHook(one, hooks));
     if (hook === undefined) return action;
     // At a fork every node stops at once, and only the control plane's confirmation would put them back.
-    if (this.#execution.params.atFork) return { ...action, isAlreadyDone: async () => true };
+    if (!applies('drain', this.#execution.params.purpose)) return { ...action, isAlreadyDone: async () => true };
     const whenCaughtUp =
       (run: UpgradeAction['execute']): UpgradeAction['execute'] =>
       async (params) => {
@@ -181,7 +182,7 @@ export class Draining {
   }
 
   #hooksAt(point: VendorHook['at']): VendorHook[] {
-    const hooks = this.#execution.params.atFork ? [] : this.#options.hooks;
+    const hooks = applies('drain', this.#execution.params.purpose) ? this.#options.hooks : [];
     return hooks.filter((hook) => hook.at === point && isDrainHook(hook, hooks));
   }
 

@@ -122,9 +122,9 @@ async function batchProblem(layout: CosmovisorLayout): Promise<string | null> {
 export function keepingPlans(
   actions: readonly UpgradeAction[],
   layout: CosmovisorLayout,
-  { isRollback }: UpgradeRequest,
+  { purpose }: UpgradeRequest,
 ): readonly UpgradeAction[] {
-  if (isRollback) return actions.map((action) => requeuingBeforeStart(action, layout));
+  if (purpose === 'rollback') return actions.map((action) => requeuingBeforeStart(action, layout));
   const refuse = async (): Promise<void> => {
     const problem = await batchProblem(layout);
     if (problem !== null) throw new AgentError('plans_pending', problem);

@@ -1,4 +1,5 @@
 import type { HealthProbes, Probe } from '@hoodcloud/contracts/wire/agent-v1';
+import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
@@ -82,14 +83,12 @@ export interface ActionParams {
   readonly hostDifferences?: (() => Promise<readonly HostDifference[]>) | undefined;
   /** The attempt saves the chain data, or has to restore it. */
   readonly takesCheckpoint?: boolean;
-  /** The swap at a fork, or its staging or plan. */
-  readonly forFork?: boolean;
+  /** Chooses the guards. The staging or plan of a fork has `arming`, and only its swap has `fork`. */
+  readonly purpose: Purpose;
   /** What the health check will need; absent for a rollback. */
   readonly healthProbes?: HealthProbes | undefined;
   /** The name of the preset that the component follows; empty or absent if it has none, and for a rollback. */
   readonly preset?: string | undefined;
-  /** The swap at a fork, as opposed to its staging or plan. */
-  readonly atFork?: boolean;
   /** `{data_dir}/.upgrade-backup/{attempt_id}` */
   readonly backupDir: string;
   /** Backups of earlier attempts, newest first. */

@@ -59,7 +59,7 @@ export async function checkUpgrade(
     for (const { check, isAlreadyDone } of adapted(actionsWith(request.hooks))) {
       if (check !== undefined) await collect(async () => ((await isAlreadyDone(params)) ? {} : check(params)));
     }
-    if (request.isFork) found.notes.push(...(await forkWarnings(component.runtime, signal)));
+    if (request.purpose === 'fork') found.notes.push(...(await forkWarnings(component.runtime, signal)));
     return { notes: await component.runtime.warnings() };
   });
   return found;

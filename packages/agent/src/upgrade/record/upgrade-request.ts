@@ -11,6 +11,7 @@ import {
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_FILES } from '@hoodcloud/contracts/wire/message-limits';
+import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import {
   CHECKPOINT_MODES,
   type CheckpointPolicy,
@@ -62,10 +63,7 @@ export interface UpgradeRequest {
   readonly hooks: readonly VendorHook[];
   /** The upgrade plan of the chain that this upgrade is for; null when it is for none. */
   readonly planName: string | null;
-  /** The old version cannot pass the height that this upgrade is for. */
-  readonly isFork: boolean;
-  /** It returns to the release from before an earlier attempt. */
-  readonly isRollback: boolean;
+  readonly purpose: Purpose;
   /** Null: the chain data is neither saved nor restored. */
   readonly checkpoint: RequestedCheckpoint | null;
   /** How the health check will read the component; null for a rollback. */
@@ -140,11 +138,15 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     checkpoint: readCheckpoint(payload),
     hooks: readHooks(payload.hooks),
     planName: payload.fork?.planName || payload.activation?.planName || null,
-    isFork: payload.fork !== undefined || payload.activation !== undefined,
-    isRollback: payload.undoesAttemptId !== '',
+    purpose: purposeOf(payload),
     preset: payload.preset,
     healthProbes: payload.healthProbes ?? null,
   };
+}
+
+function purposeOf({ fork, activation, undoesAttemptId }: UpgradePayload): Purpose {
+  if (undoesAttemptId !== '') return 'rollback';
+  return fork === undefined && activation === undefined ? 'upgrade' : 'fork';
 }
 
 function readConfigFiles({ configFiles, refuseFirstWrite }: UpgradePayload): RequestedConfigFile[] {

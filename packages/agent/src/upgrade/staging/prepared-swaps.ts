@@ -98,7 +98,10 @@ export class PreparedSwaps {
     const { store, faultPoint, now, log } = this.#environment;
     const { component, request } = command;
     const record = await beginAttempt(command, now());
-    const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork: true };
+    const params = {
+      ...(await paramsOfAttempt(this.#environment, component, record, request)),
+      purpose: request.purpose,
+    };
     const contentsBefore = await contentsOf(params);
     await removePrepared(this.#environment, component, request.attemptId);
     await markPrepared(component, request.attemptId);

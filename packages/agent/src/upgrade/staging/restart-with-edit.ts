@@ -59,7 +59,7 @@ export async function runRestart(
   const execution: Execution = {
     ...UNRECORDED,
     actions: isUp ? [...first, editAction(restart), stopNode, startNode] : [editAction(restart)],
-    params: await paramsOfAttempt(environment, component, record, request),
+    params: { ...(await paramsOfAttempt(environment, component, record, request)), purpose: 'halt_height' },
     progress: record.progress,
     save,
     onSaveFailed: (error) => environment.log.error({ err: error }, 'the progress of a restart could not be written'),

@@ -111,12 +111,16 @@ export class Staging {
     const begun = await beginAttempt(order, this.#environment.now());
     const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
     // A probe that fails at a renewal must not disarm a fork.
-    const atFork = request.isFork && renewed !== null;
+    const atRenewal = renewed && { purpose: request.purpose };
     let trialOutput = renewed?.trialOutput ?? '';
     const onTrialOutput = (text: string): void => {
       trialOutput = text.slice(0, LONGEST_TRIAL_OUTPUT);
     };
-    const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), atFork, onTrialOutput };
+    const params = {
+      ...(await paramsOfAttempt(this.#environment, component, record, request)),
+      ...atRenewal,
+      onTrialOutput,
+    };
     const { faultPoint, now } = this.#environment;
     const onProgress = (progress: ExecutionProgress): void => this.#onProgress(commandId, attemptId, progress);
     const outcome = await execute({
@@ -223,7 +227,7 @@ export class Staging {
     if (staged === null || activationOf(staged) === null) return null;
     const { checksum } = stagedArtifact(staged);
     const takesItsPlace =
-      request?.operation === 'UPGRADE' && (request.isFork || request.artifact.checksum === checksum);
+      request?.operation === 'UPGRADE' && (request.purpose === 'fork' || request.artifact.checksum === checksum);
     if (takesItsPlace || request?.attemptId === staged.attemptId) {
       await this.bringBack(component);
       return null;
@@ -306,9 +310,9 @@ export class Staging {
 
 /** Only the host can tell, because an archive or a package has another checksum than the binary in it. */
 function isOldBinary(staged: StagedCommand, request: UpgradeRequest, { before }: AttemptRecord): boolean {
-  const { isFork, planName, hooks } = request;
+  const { purpose, planName, hooks } = request;
   if (
-    !isFork ||
+    purpose !== 'fork' ||
     staged.swappedBefore ||
     staged.installedChecksum !== (before.runningChecksum ?? before.installedChecksum)
   )

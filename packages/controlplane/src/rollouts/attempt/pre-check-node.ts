@@ -137,7 +137,7 @@ async function endAtOnce(tx: Db, rollout: RolloutRow, start: Start, held: Reason
     return true;
   }
   if (held === null) return false;
-  if (purposeOf(nodeFacts(row)) === 'first' && held.code !== 'internal_error') {
+  if (purposeOf(nodeFacts(row)) === 'upgrade' && held.code !== 'internal_error') {
     if (row.status === 'skipped') await restateSkipped(tx, ref, held, ACTOR);
     else await skipNodes(tx, ref.rolloutId, new Map([[ref.nodeId, held]]));
     return true;

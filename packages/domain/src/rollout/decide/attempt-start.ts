@@ -91,7 +91,7 @@ export function selectStagedStarts(
   const staged = pending.filter((row) => row.batchIndex === batch && READY.includes(row.stageState));
   const stagedIds = new Set(staged.map(({ nodeId }) => nodeId));
   const others = decision.nodes.filter(({ nodeId }) => !stagedIds.has(nodeId));
-  const candidates = staged.map((row) => ({ row, purpose: 'first' as const }));
+  const candidates = staged.map((row) => ({ row, purpose: 'upgrade' as const }));
   const { chosen } = selectStarts(candidates, decisionContext(snapshot, now), others, others.length + most);
   return chosen.map(({ nodeId }) => nodeId);
 }

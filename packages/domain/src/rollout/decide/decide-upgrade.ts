@@ -53,7 +53,7 @@ function takeTurn(context: DecisionContext, retries: GateSelection): Turn {
   const verdict = STRATEGIES[context.snapshot.rollout.strategy].beforeBatch(context, batch);
   if (verdict.kind !== 'go') return { verdict, selection: NOTHING };
   const rows = startable(context, (row) => row.status === 'pending' && row.batchIndex === batch);
-  const candidates = rows.map((row): StartCandidate => ({ row, purpose: 'first' }));
+  const candidates = rows.map((row): StartCandidate => ({ row, purpose: 'upgrade' }));
   const room = roomInWave(context.snapshot.nodes, context.now);
   if (room === 0 && rows.length > 0) {
     return { verdict, selection: { ...NOTHING, until: context.now + nextWaveMs(context.snapshot.nodes.length) } };

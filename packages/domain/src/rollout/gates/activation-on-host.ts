@@ -20,9 +20,9 @@ const armedOfPending = oncePerDecision(({ nodes }: RolloutSnapshot) => ({
  * When agents swap on their own at the height, the control plane starts no node earlier and collects their results. An
  * online node that has missed its swap is upgraded late, in the normal way.
  */
-export const activationOnHost: StartGate = ({ row, purpose }, context) => {
+export const activationOnHost: StartGate = ({ row }, context) => {
   const { snapshot, now } = context;
-  if ((snapshot.rollout.activation ?? 'rollout') === 'rollout' || purpose !== 'first') return OPEN;
+  if ((snapshot.rollout.activation ?? 'rollout') === 'rollout') return OPEN;
   if (snapshot.fleet.get(row.nodeId)?.online && isOverdue(row, context)) return OPEN;
   return wait({
     reason: reason('armed_for_height', {

@@ -18,12 +18,12 @@ export function chainHaltedReason({ snapshot }: Pick<DecisionContext, 'snapshot'
 }
 
 /**
- * No more nodes are stopped while the chain is halted. Retries, rollbacks, forced rollouts and `all_at_once` pass,
+ * No more nodes are stopped while the chain is halted. Forced rollouts and `all_at_once` pass,
  * because they may be the fix.
  */
-export const chainHalted: StartGate = ({ purpose }, context) => {
+export const chainHalted: StartGate = (_candidate, context) => {
   const { rollout, chain } = context.snapshot;
-  if (purpose !== 'first' || isForced(context) || !STRATEGIES[rollout.strategy].stopsOnHaltedChain) return OPEN;
+  if (isForced(context) || !STRATEGIES[rollout.strategy].stopsOnHaltedChain) return OPEN;
   return isHalted(chain, context.now) ? { kind: 'stop', reason: chainHaltedReason(context) } : OPEN;
 };
 
@@ -56,9 +56,8 @@ export function catchUpTimedOut({ snapshot }: Pick<DecisionContext, 'snapshot'>)
 }
 
 /** The next batch waits until the nodes of earlier batches that were synced before their upgrade are synced again. */
-export const catchingUp: StartGate = ({ row, purpose }, context) => {
+export const catchingUp: StartGate = ({ row }, context) => {
   const { snapshot, controls, now } = context;
-  if (purpose !== 'first') return OPEN;
   const behind = (snapshot.catchingUp ?? []).filter(({ batchIndex }) => batchIndex < row.batchIndex);
   const [first] = behind.toSorted((a, b) => a.deadline - b.deadline);
   if (first === undefined) return OPEN;
@@ -85,9 +84,9 @@ export function regressionPause({ snapshot, controls }: DecisionContext): Reason
 }
 
 /** No further node gets a release while one that has it is in trouble. */
-export const upgradedNodes: StartGate = ({ purpose }, context) => {
+export const upgradedNodes: StartGate = (_candidate, context) => {
   const { troubled = [], rollout } = context.snapshot;
-  if (purpose !== 'first' || troubled.length === 0 || STRATEGIES[rollout.strategy].inOneBatch) return OPEN;
+  if (troubled.length === 0 || STRATEGIES[rollout.strategy].inOneBatch) return OPEN;
   const pause = regressionPause(context);
   if (pause) return { kind: 'stop', reason: pause };
   const doubtful = troubled.find(({ regressedAt }) => regressedAt === null);

@@ -1,6 +1,7 @@
 import { hasStoodFor, isSameHeight } from '../../fork/fork-position.ts';
 import { knownForkText } from '../../fork/known-fork.ts';
 import { awaitsStage } from '../../fork/staging.ts';
+import { applies } from '../../guards/guard-table.ts';
 import { type ChainFacts, expectedAt } from '../../health/chain-height.ts';
 import { isOverridden } from '../../policy/rule-override.ts';
 import { reason } from '../../reasons/reasons.ts';
@@ -20,13 +21,13 @@ export const HEIGHT_RULE = { name: 'start_at_height', persons: 1 } as const;
 
 /**
  * No node starts before it reaches the rollout's height, or has halted for a fork at that height. An unknown height
- * waits and is reported. A retry is an operator's request to act now, and a rollback may be the fix, so both pass.
+ * waits and is reported.
  */
-export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
+export const scheduledHeight: StartGate = ({ row }, context) => {
   const { snapshot, now } = context;
   const { rollout, chain } = snapshot;
   const height = rollout.startAtHeight ?? null;
-  if (height === null || purpose !== 'first' || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
+  if (height === null || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
   const { bestHeight } = chain;
   if (bestHeight === null) {
     return wait({
@@ -89,9 +90,10 @@ const ASK_AGAIN_MS = 5_000;
 export const forkAhead: StartGate = (candidate, context) => {
   const { snapshot, now } = context;
   const fork = snapshot.fleet.get(candidate.row.nodeId)?.awaitedFork;
-  if (fork === undefined || candidate.purpose === 'rollback') return OPEN;
+  if (fork === undefined) return OPEN;
   const isHeldByItsHeight =
     fork.scheduled &&
+    applies('scheduled_height', candidate.purpose) &&
     scheduledHeight(candidate, context).kind === 'wait' &&
     !isOverridden(HEIGHT_RULE, snapshot.overrides, now);
   if (isHeldByItsHeight) return OPEN;
@@ -107,9 +109,9 @@ const RECHECK_MS = 15_000;
  * upgrading late is better than not upgrading. In a group it also waits for the later components, so that a host does
  * not run a mixed pair for as long as a download takes.
  */
-export const stagingAhead: StartGate = ({ row, purpose }, { snapshot, now }) => {
+export const stagingAhead: StartGate = ({ row }, { snapshot, now }) => {
   const { rollout, chain } = snapshot;
-  if (!rollout.stage || purpose !== 'first') return OPEN;
+  if (!rollout.stage) return OPEN;
   if (isDue(rollout, chain, now) || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
   return untilAllHaveSaid(snapshot, now);
 };

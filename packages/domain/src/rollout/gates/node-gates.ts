@@ -75,12 +75,12 @@ function askAgainAt({ free, waitSeconds }: NodeDuty, now: number): number {
 
 /**
  * A node is not stopped during a duty, such as its turn to propose or an attestation window. Unknown counts as on duty.
- * A rollback passes, since the release may be what keeps the node from its duties. So does a node that is down, which
- * has no duty to miss, and an offline node, which its pre-check skips or `agent_offline` waits for.
+ * A node that is down has no duty to miss and passes. So does an offline node, which its pre-check
+ * skips or `agent_offline` waits for.
  */
-export const onDuty: StartGate = ({ row, purpose }, { snapshot, now }) => {
+export const onDuty: StartGate = ({ row }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);
-  if (purpose === 'rollback' || !node?.online || node.state === 'down') return OPEN;
+  if (!node?.online || node.state === 'down') return OPEN;
   const taken = (node.duties ?? []).filter(({ free }) => free !== true);
   return wait(
     ...taken.map(

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { START_GATE_NAMES } from '../../guards/guard-table.ts';
 import { ASKED_AT, answerFor, everyPair, holdsOn, neverTogether, waysAround } from '../../testing/rule-combination.ts';
 import { WHAT_HOLDS } from '../../testing/what-holds.ts';
 import type { StartPurpose } from './start-gate.ts';
-import { START_GATE_NAMES } from './start-gates.ts';
 
-const PURPOSES: readonly StartPurpose[] = ['first', 'retry', 'rollback'];
+const PURPOSES: readonly StartPurpose[] = ['upgrade', 'retry', 'rollback'];
 const codesOf = (gates: readonly (typeof START_GATE_NAMES)[number][]) => gates.map((gate) => WHAT_HOLDS[gate].code);
 const pairs = everyPair();
 const together = pairs.filter(([first, second]) => neverTogether(first, second) === null);
@@ -49,14 +49,14 @@ test('an expired override has no effect, whatever else blocks the node', () => {
   for (const pair of overridable) {
     const override = pair.filter((gate) => waysAround(gate) !== 'force');
     const codes = codesOf(pair);
-    const answer = answerFor({ gates: pair, purpose: 'first', override, expiresAt: ASKED_AT });
+    const answer = answerFor({ gates: pair, purpose: 'upgrade', override, expiresAt: ASKED_AT });
     expect(answer, pair.join(' and ')).toEqual({ decided: codes, reported: codes, starts: false });
   }
 });
 
 test('of two rules that never block one node together, the one that applies is reported', () => {
   for (const pair of apart) {
-    const { reported, starts } = answerFor({ gates: pair, purpose: 'first' });
+    const { reported, starts } = answerFor({ gates: pair, purpose: 'upgrade' });
     expect(reported, pair.join(' and ')).toHaveLength(1);
     expect(codesOf(pair)).toContain(reported[0]);
     expect(starts).toBe(false);

@@ -1,3 +1,4 @@
+import type { Purpose } from '../../guards/guard-table.ts';
 import type { OverridableRule } from '../../policy/rule-override.ts';
 import type { Reason } from '../../reasons/reasons.ts';
 import { isMember } from '../snapshot/availability.ts';
@@ -5,12 +6,12 @@ import type { DecisionContext } from '../snapshot/decision-context.ts';
 import type { FleetNodeFacts, RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 
 /** Why a node is about to start: its first attempt (also after a skip), a retry after a failure, or a rollback. */
-export type StartPurpose = 'first' | 'retry' | 'rollback';
+export type StartPurpose = Extract<Purpose, 'upgrade' | 'retry' | 'rollback'>;
 
 /** Why the row's requested attempt is about to start. */
 export function purposeOf({ attemptDirection, status }: RolloutNodeFacts): StartPurpose {
   if (attemptDirection === 'rollback') return 'rollback';
-  return status === 'pending' || status === 'skipped' ? 'first' : 'retry';
+  return status === 'pending' || status === 'skipped' ? 'upgrade' : 'retry';
 }
 
 /** A row that would start now if every gate lets it. */

@@ -1,3 +1,4 @@
+import { applies, type Purpose, START_GATE_NAMES, type StartGateName } from '../../guards/guard-table.ts';
 import { isOverridden, type OverridableRule } from '../../policy/rule-override.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { isEndedRollout } from '../../state/rollout-status.ts';
@@ -5,7 +6,7 @@ import { isHaltedForFork } from '../snapshot/availability.ts';
 import { type DecisionContext, decisionContext, nextAttempt, wantsAttempt } from '../snapshot/decision-context.ts';
 import { underwayCount } from '../snapshot/drain.ts';
 import { MAX_NODES_PER_ANSWER, type NodeToRun } from '../snapshot/rollout-decision.ts';
-import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import type { RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { activationOnHost } from './activation-on-host.ts';
 import { disruptionBudget, maxInFlight, outOfRotation, quorumGuard } from './availability-gates.ts';
 import { catchingUp, chainHalted, chainYielded, upgradedNodes } from './chain-gates.ts';
@@ -15,8 +16,7 @@ import { type GateContext, type Hold, purposeOf, type StartCandidate, type Start
 import { freeze, maintenanceWindow, scheduledStart } from './time-gates.ts';
 import { trust } from './trust.ts';
 
-/** The gates, in the order in which their reasons are reported. */
-const START_GATES = {
+const START_GATES: Readonly<Record<StartGateName, StartGate>> = {
   chain_halted: waitingOutAnOutage(chainHalted),
   chain_yielded: chainYielded,
   catching_up: catchingUp,
@@ -38,41 +38,7 @@ const START_GATES = {
   out_of_rotation: outOfRotation,
   disruption_budget: disruptionBudget,
   max_in_flight: maxInFlight,
-} satisfies Record<string, StartGate>;
-export type StartGateName = keyof typeof START_GATES;
-export const START_GATE_NAMES = Object.keys(START_GATES) as readonly StartGateName[];
-
-/** A node that swapped on its own is not stopped again. Only its result is collected and its health checked. */
-const GATES_AFTER_A_SWAP: readonly StartGateName[] = ['chain_yielded', 'node_quarantined', 'node_busy'];
-
-/** A skipped node that is retried was neither staged nor armed, and its upgrade may be what a halted chain needs. */
-const NOT_AFTER_A_SKIP: readonly StartGateName[] = [
-  'chain_halted',
-  'upgraded_nodes',
-  'staging_ahead',
-  'activation_on_host',
-];
-
-/** These protect what a running node does. A node that has halted for a fork does nothing until it is upgraded. */
-const GATES_OF_AVAILABILITY: readonly StartGateName[] = [
-  'chain_halted',
-  'upgraded_nodes',
-  'on_duty',
-  'quorum_guard',
-  'out_of_rotation',
-  'disruption_budget',
-];
-const GATES_AT_A_FORK = START_GATE_NAMES.filter((name) => !GATES_OF_AVAILABILITY.includes(name));
-
-/** The gates that must be open before an agent is armed, because no gate can stop its swap afterwards. */
-const GATES_OF_ARMING: readonly StartGateName[] = [
-  'trust',
-  'freeze',
-  'maintenance_window',
-  'scheduled_start',
-  'node_quarantined',
-  'node_held',
-];
+};
 
 /** The result of evaluating the gates for a set of candidates. */
 export interface GateSelection {
@@ -94,20 +60,28 @@ export interface GateAnswer {
 /** Whether the candidate may start now, and everything that blocks it. Overridden rules do not block. */
 export function askGates(candidate: StartCandidate, context: GateContext): GateAnswer {
   const { nodeId, stageState, status } = candidate.row;
-  if (stageState === 'activated') return ask(GATES_AFTER_A_SWAP, candidate, context);
-  const names = isHaltedForFork(nodeId, context.snapshot) ? GATES_AT_A_FORK : START_GATE_NAMES;
-  return ask(
-    status === 'skipped' ? names.filter((name) => !NOT_AFTER_A_SKIP.includes(name)) : names,
-    candidate,
-    context,
-  );
+  const purposes: Purpose[] = [candidate.purpose];
+  if (stageState === 'activated') purposes.push('swapped');
+  if (isHaltedForFork(nodeId, context.snapshot)) purposes.push('fork');
+  if (status === 'skipped') purposes.push('late');
+  return ask(gatesOf(purposes), candidate, context);
+}
+
+/** Everything that blocks a node for a purpose other than its row's own attempt. */
+export function askGatesFor(purpose: Purpose, row: RolloutNodeFacts, context: DecisionContext): GateAnswer {
+  return ask(gatesOf([purpose]), { row, purpose: 'upgrade' }, { ...context, underway: 0, chosen: [] });
+}
+
+/** Where several purposes meet, as in the retry of a node that has halted for its fork, each one's exemptions hold. */
+function gatesOf(purposes: readonly Purpose[]): StartGateName[] {
+  return START_GATE_NAMES.filter((name) => purposes.every((purpose) => applies(name, purpose)));
 }
 
 /** Whether the candidate's agent may be armed to swap at the height: no hold or time rule blocks the node. */
 export function mayArm(candidate: StartCandidate, context: DecisionContext): boolean {
   // An agent that is armed for an earlier height would install the fork's release there.
   if (context.snapshot.fleet.get(candidate.row.nodeId)?.awaitedFork?.scheduled === false) return false;
-  const { holds, stop } = ask(GATES_OF_ARMING, candidate, { ...context, underway: 0, chosen: [] });
+  const { holds, stop } = askGatesFor('arming', candidate.row, context);
   return holds.length === 0 && stop === null;
 }
 

@@ -6,7 +6,7 @@ import { isZoneAbbreviation } from '../../time/time-zone.ts';
 import { type WeeklyWindow, windowState } from '../../time/weekly-window.ts';
 import { zoneTime } from '../../time/zone-time.ts';
 import type { RolloutFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
-import { type Hold, OPEN, oncePerDecision, type StartGate, wait } from './start-gate.ts';
+import { type Hold, oncePerDecision, type StartGate, wait } from './start-gate.ts';
 
 const standing = oncePerDecision((freezes: RolloutSnapshot['freezes'], now) =>
   freezes
@@ -28,10 +28,9 @@ export function freezeHolds(node: ScopedNode | undefined, freezes: RolloutSnapsh
 
 /**
  * No covered node starts during a freeze, and every freeze is reported. In an emergency two people can override it.
- * Running attempts finish, and a rollback passes because it may be the fix.
+ * Running attempts finish.
  */
-export const freeze: StartGate = ({ row, purpose }, { snapshot, now }) => {
-  if (purpose === 'rollback') return OPEN;
+export const freeze: StartGate = ({ row }, { snapshot, now }) => {
   return wait(...freezeHolds(snapshot.fleet.get(row.nodeId), snapshot.freezes, now));
 };
 
@@ -76,11 +75,9 @@ export function ownWindowHolds(windows: readonly WeeklyWindow[] | null | undefin
 
 /**
  * A node starts only while every window that covers it is open, since each is a separate commitment. A node that no
- * window covers can always start. Of the rollout's own windows, one must be open. A retry waits too, because it also
- * stops the node. A rollback passes because it may be the fix.
+ * window covers can always start. Of the rollout's own windows, one must be open.
  */
-export const maintenanceWindow: StartGate = ({ row, purpose }, { snapshot, now }) => {
-  if (purpose === 'rollback') return OPEN;
+export const maintenanceWindow: StartGate = ({ row }, { snapshot, now }) => {
   const node = snapshot.fleet.get(row.nodeId);
   return wait(...policyWindowHolds(node, snapshot.windows, now), ...ownWindowHolds(snapshot.rollout.windows, now));
 };
@@ -92,12 +89,9 @@ export function startTimeHolds(startAt: number | null | undefined, now: number):
   return [{ reason: reason('waiting_for_start_time', { at: isoTime(startAt) }), until: startAt, rule }];
 }
 
-/**
- * No node starts before the rollout's start time; the rollout itself starts and waits. A retry is an operator's request
- * to act now, and a rollback may be the fix, so both pass.
- */
-export const scheduledStart: StartGate = ({ purpose }, { snapshot, now }) =>
-  purpose === 'first' ? wait(...startTimeHolds(snapshot.rollout.startAt, now)) : OPEN;
+/** No node starts before the rollout's start time; the rollout itself starts and waits. */
+export const scheduledStart: StartGate = (_candidate, { snapshot, now }) =>
+  wait(...startTimeHolds(snapshot.rollout.startAt, now));
 
 /** The rules about when a node may start, which a plan can evaluate before the rollout exists. */
 export type TimeRules = Pick<RolloutFacts, 'startAt' | 'windows'> & {

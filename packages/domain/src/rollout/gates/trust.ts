@@ -16,10 +16,9 @@ const HOUR_MS = 3_600_000;
 
 /**
  * Checks the chain's trust rules again before a rollout's first node, since they may have become stricter and the
- * release may have become old enough. They are not checked once a node has started, or in a rollback.
+ * release may have become old enough. They are not checked once a node has started.
  */
-export const trust: StartGate = ({ purpose }, { snapshot, now }) =>
-  purpose === 'rollback' ? OPEN : beforeTheFirst(snapshot, now);
+export const trust: StartGate = (_candidate, { snapshot, now }) => beforeTheFirst(snapshot, now);
 
 const beforeTheFirst = oncePerDecision((snapshot: RolloutSnapshot, now) => {
   const releases = releasesOf(snapshot);
