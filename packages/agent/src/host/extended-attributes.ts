@@ -4,6 +4,7 @@ import { errnoOf } from '../errors/agent-error.ts';
 import { checksumOf } from './file-hash.ts';
 import { HostError } from './host-error.ts';
 import { callProgram, plainEnvironment } from './run-command.ts';
+import { callTimeoutMs } from './work-progress.ts';
 
 const TIMEOUT_MS = 20_000;
 const BLOCK = 512;
@@ -26,9 +27,11 @@ export interface ExtendedAttributes {
  */
 export async function copyAttributes(from: string, to: string): Promise<void> {
   const args = ['--attributes-only', '--preserve=mode,ownership,xattr', '--', from, to];
-  const { code, stderr } = await callProgram('cp', args, AbortSignal.timeout(TIMEOUT_MS)).catch((error) => {
-    throw errnoOf(error) === 'ENOENT' ? notGnu('cp', 'coreutils') : error;
-  });
+  const { code, stderr } = await callProgram('cp', args, AbortSignal.timeout(callTimeoutMs(TIMEOUT_MS))).catch(
+    (error) => {
+      throw errnoOf(error) === 'ENOENT' ? notGnu('cp', 'coreutils') : error;
+    },
+  );
   if (code === 0) return;
   if (/unrecognized option/.test(stderr)) throw notGnu('cp', 'coreutils');
   throw unsupported(`owner, mode and extended attributes of ${from} can't be copied to ${to}: ${firstLine(stderr)}`);
@@ -63,7 +66,7 @@ function paxRecords(path: string): Promise<Map<string, string>> {
   return new Promise((resolve, reject) => {
     const tar = spawn('tar', [...args, '-C', dirname(path), `./${basename(path)}`], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: TIMEOUT_MS,
+      timeout: callTimeoutMs(TIMEOUT_MS),
       env: plainEnvironment(),
     });
     let archive = Buffer.alloc(0);

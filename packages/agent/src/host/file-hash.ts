@@ -4,6 +4,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errnoOf, nullOn } from '../errors/agent-error.ts';
 import { withFile } from './read-if-there.ts';
+import { noteProgress } from './work-progress.ts';
 
 const CHUNK_BYTES = 1 << 20;
 /** Enough for several releases of thousands of files. An entry takes about 200 bytes. */
@@ -35,6 +36,7 @@ export async function feedFile(
       const { bytesRead } = await file.read(buffer);
       if (bytesRead === 0) return;
       sink.update(buffer.subarray(0, bytesRead));
+      noteProgress();
     }
   });
 }

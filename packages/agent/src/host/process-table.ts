@@ -75,18 +75,39 @@ const PROCESSES_COUNTED = 32;
  * Null when it has gone.
  */
 export async function residentBytes(pid: number): Promise<number | null> {
-  const family = new Set([pid]);
   let kibibytes = 0;
-  for (const member of family) {
+  for (const member of familyOf(pid)) {
     kibibytes += Number(/^VmRSS:\s*(\d+)/m.exec(readProcFile(`/proc/${member}/status`) ?? '')?.[1] ?? 0);
-    for (const child of childrenOf(member)) if (family.size < PROCESSES_COUNTED) family.add(child);
   }
   return kibibytes === 0 ? null : kibibytes * 1024;
 }
 
+/** How long a thread has run, and how long it has waited for a processor. Both are 0 when it has gone. */
+export function schedulerTimes(thread: number | string | undefined): { ranMs: number; waitedMs: number } {
+  const stat = orNullOn(GONE_OR_FOREIGN, () => readFileSync(`/proc/${thread}/schedstat`, 'utf8'));
+  const [ran = 0, waited = 0] = stat?.split(' ').map(Number) ?? [];
+  return { ranMs: ran / 1e6, waitedMs: waited / 1e6 };
+}
+
+/** The longest that any thread of a process or of its descendants has waited for a processor. */
+export function cpuWaitMs(pid: number): number {
+  return Math.max(0, ...[...familyOf(pid)].flatMap(threadsOf).map((thread) => schedulerTimes(thread).waitedMs));
+}
+
+function familyOf(pid: number): Set<number> {
+  const family = new Set([pid]);
+  for (const member of family) {
+    for (const child of childrenOf(member)) if (family.size < PROCESSES_COUNTED) family.add(child);
+  }
+  return family;
+}
+
+function threadsOf(pid: number): string[] {
+  return (orNullOn(GONE, () => readdirSync(`/proc/${pid}/task`)) ?? []).slice(0, THREADS_SEARCHED);
+}
+
 function childrenOf(pid: number): number[] {
-  return (orNullOn(GONE, () => readdirSync(`/proc/${pid}/task`)) ?? [])
-    .slice(0, THREADS_SEARCHED)
+  return threadsOf(pid)
     .flatMap((thread) => readProcFile(`/proc/${pid}/task/${thread}/children`)?.match(/\d+/g) ?? [])
     .map(Number);
 }

@@ -1,5 +1,6 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { sendSignal } from './process-table.ts';
+import { schedulerTimes, sendSignal } from './process-table.ts';
+import { trackStep } from './work-progress.ts';
 
 /** A binary and its arguments, run without a shell. */
 export interface CommandCall {
@@ -12,6 +13,8 @@ export interface CommandCall {
   readonly gid?: number;
   /** After this many milliseconds, it and all its children get SIGKILL. */
   readonly timeoutMs: number;
+  /** How much of its time so far does not count toward the timeout, such as its wait for a processor. */
+  readonly excludedMs?: (pid: number) => number;
 }
 
 /** How a command exited. If it could not be run, `code` is 127 and `output` has the error. */
@@ -33,9 +36,11 @@ const LAST_WORDS_MS = 2_000;
  * Failures are returned, not thrown. Aborting the signal has the same effect as a timeout.
  */
 export function runCommand(call: CommandCall, signal: AbortSignal): Promise<CommandEnd> {
-  const { program, args, timeoutMs, ...options } = call;
+  const { program, args, timeoutMs, excludedMs, ...options } = call;
   const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
-  return new Promise((resolve) => {
+  const began = performance.now();
+  const waitedMs = (): number => (excludedMs && child.pid !== undefined ? excludedMs(child.pid) : 0);
+  const ended = new Promise<CommandEnd>((resolve) => {
     let output = '';
     let timedOut = false;
     const take = (chunk: Buffer) => {
@@ -47,7 +52,12 @@ export function runCommand(call: CommandCall, signal: AbortSignal): Promise<Comm
       timedOut = true;
       endGroup(child);
     };
-    const timer = setTimeout(end, timeoutMs);
+    const endIfDue = (): void => {
+      const leftMs = began + timeoutMs + waitedMs() - performance.now();
+      if (leftMs > 0) timer = setTimeout(endIfDue, leftMs);
+      else end();
+    };
+    let timer = setTimeout(endIfDue, timeoutMs);
     let lastWordsTimer: NodeJS.Timeout | undefined;
     signal.addEventListener('abort', end, { once: true });
     if (signal.aborted) end();
@@ -72,6 +82,7 @@ export function runCommand(call: CommandCall, signal: AbortSignal): Promise<Comm
     });
     child.on('close', (code, killedBy) => settle({ code, killedBy }));
   });
+  return trackStep([program, ...args].join(' '), ended, () => schedulerTimes(child.pid).ranMs + waitedMs());
 }
 
 /** The last line of the output in parentheses, which usually names the error; '' if there is none. */
@@ -117,14 +128,16 @@ export function callProgram(
   as: CallAs = {},
 ): Promise<Called> {
   const options = { ...as, signal, maxBuffer: 64 << 20, env: { ...plainEnvironment(), ...as.env } };
-  return new Promise((resolve, reject) => {
-    execFile(program, args, options, (error, stdout, stderr) => {
+  let child: ChildProcess | undefined;
+  const called = new Promise<Called>((resolve, reject) => {
+    child = execFile(program, args, options, (error, stdout, stderr) => {
       if (error === null) resolve({ code: 0, stdout, stderr });
       else if (signal.aborted) reject(signal.reason);
       else if (typeof error.code === 'number') resolve({ code: error.code, stdout, stderr });
       else reject(error);
     });
   });
+  return trackStep([program, ...args].join(' '), called, () => schedulerTimes(child?.pid).ranMs);
 }
 
 /** The output is parsed, so colours and translations are turned off. */

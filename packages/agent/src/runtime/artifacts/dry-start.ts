@@ -1,4 +1,5 @@
 import { chown, rm } from 'node:fs/promises';
+import { cpuWaitMs } from '../../host/process-table.ts';
 import { type CommandEnd, lastWords, runCommand } from '../../host/run-command.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import type { ServiceIdentity } from '../service/service-identity.ts';
@@ -121,14 +122,14 @@ async function answerOnTheHost(dryStart: DryStart): Promise<CommandEnd> {
       const options = [...userOptions(identity), ...drop];
       const [program = '', ...rest] = withoutPrivileges(options, dryStart, home, 'exec "$run" --no-new-privs "$@"');
       const answer = await runCommand(
-        { program, args: rest, env: { PATH: SYSTEM_PATH }, cwd: home, timeoutMs },
+        { program, args: rest, env: { PATH: SYSTEM_PATH }, cwd: home, timeoutMs, excludedMs: cpuWaitMs },
         signal,
       );
       if (!SETPRIV_TROUBLE.test(answer.output)) return answer;
     }
     const user = isRoot ? { uid: identity.uid, gid: identity.gid } : {};
     return await runCommand(
-      { program: path, args, env: environmentOf(identity, home), cwd: home, timeoutMs, ...user },
+      { program: path, args, env: environmentOf(identity, home), cwd: home, timeoutMs, excludedMs: cpuWaitMs, ...user },
       signal,
     );
   } finally {

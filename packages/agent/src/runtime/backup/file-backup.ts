@@ -20,6 +20,7 @@ import { makeListable } from '../../host/listable-directory.ts';
 import { sizeOf, withFile } from '../../host/read-if-there.ts';
 import { requireReplaceable } from '../../host/replaceable.ts';
 import { keptFor } from '../../host/reserve-access.ts';
+import { trackStep } from '../../host/work-progress.ts';
 import { identifyRelease } from '../tree/inventory.ts';
 import {
   BACKUP_FILE_MODE,
@@ -149,7 +150,8 @@ interface CopyAttributes extends FileAttributes {
 export async function copyDurably(from: string, to: string, attributes: CopyAttributes): Promise<void> {
   await rm(to, { force: true });
   try {
-    await copyFile(from, to, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
+    const copying = copyFile(from, to, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
+    await trackStep(`copy ${from} to ${to}`, copying, () => sizeOf(to));
     if (attributes.allOf !== undefined) await copyAttributes(attributes.allOf, to);
     await withFile(open(to, 'r'), async (file) => {
       await applyAttributes(file, attributes);

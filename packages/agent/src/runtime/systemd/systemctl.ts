@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { schedulerTimes } from '../../host/process-table.ts';
 import { type CallAs, type Called, callProgram } from '../../host/run-command.ts';
 import { oneAtATime, withTimeout } from '../../host/timers.ts';
+import { callTimeoutMs, trackStep } from '../../host/work-progress.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { systemUser } from '../service/service-identity.ts';
 import { BatchedQueries } from './batched-queries.ts';
@@ -155,7 +157,7 @@ export class Systemctl {
   }
 
   #inShowTime<T>(query: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    return withTimeout(SHOW_TIMEOUT_MS, async (patience) => {
+    return withTimeout(callTimeoutMs(SHOW_TIMEOUT_MS), async (patience) => {
       try {
         return await query(patience);
       } catch (error) {
@@ -181,7 +183,9 @@ export class Systemctl {
 
   async #reload(): Promise<void> {
     const files = unitFilesNow(this.scope.unitFolders); // taken first, so that a concurrent change counts as unread
-    const called = await this.call('systemctl', ['daemon-reload'], AbortSignal.timeout(RELOAD_TIMEOUT_MS));
+    const reloading = this.call('systemctl', ['daemon-reload'], AbortSignal.timeout(callTimeoutMs(RELOAD_TIMEOUT_MS)));
+    // systemctl only waits. The work is done by systemd, whose system instance is process 1.
+    const called = await trackStep('reload systemd', reloading, () => schedulerTimes(1).ranMs);
     if (called.code !== 0) {
       throw new RuntimeError('reload_failed', `systemctl daemon-reload failed: ${called.stderr.trim()}`);
     }

@@ -6,6 +6,7 @@ import { requireFreeSpace } from '../../host/free-space.ts';
 import { HostError } from '../../host/host-error.ts';
 import { ancestorsOf } from '../../host/resolve-links.ts';
 import { callProgram } from '../../host/run-command.ts';
+import { noteProgress } from '../../host/work-progress.ts';
 import { contentOf, entryOnDisk, lstatIfThere, type TreeEntry } from './tree-entry.ts';
 
 const PATHS_PER_CALL = 200;
@@ -59,7 +60,10 @@ export async function setOwnerAndMode(
 export async function syncTree(root: string, entries: readonly TreeEntry[]): Promise<void> {
   const paths = [...entries.filter(({ type }) => type === 'file').map(({ path }) => path), ...directoriesOf(entries)];
   const work = async () => {
-    for (let path = paths.pop(); path !== undefined; path = paths.pop()) await syncFolder(join(root, path));
+    for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
+      await syncFolder(join(root, path));
+      noteProgress();
+    }
   };
   await Promise.all(Array.from({ length: SYNCS_AT_ONCE }, work));
 }

@@ -1,7 +1,7 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import type { ArtifactHandle } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams, Findings, UpgradeAction } from '../executor/action.ts';
-import { withinBudget } from '../executor/time-limit.ts';
+import { UNDO_TIMEOUT_MS, withinBudget } from '../executor/time-limit.ts';
 import { ensureStopped, lockInstaller, requireMigrationSpace } from './stop-conditions.ts';
 import { knownArtifact, requireAcquired, requireWantedChecksum, wantedChecksum } from './wanted-checksum.ts';
 
@@ -58,7 +58,7 @@ export const installArtifact: UpgradeAction = {
     const { runtime, backupDir, budgets } = params;
     // The node is down, and giving up would leave it down when the lock is free again.
     await lockInstaller(params, Number.POSITIVE_INFINITY);
-    await withinBudget('undo of install_artifact', budgets.installMs, (signal) =>
+    await withinBudget('undo of install_artifact', Math.max(budgets.installMs, UNDO_TIMEOUT_MS), (signal) =>
       runtime.restoreArtifact(backupDir, signal),
     );
   },

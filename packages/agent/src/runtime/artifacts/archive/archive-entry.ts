@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { AgentError, errnoOf } from '../../../errors/agent-error.ts';
 import { writeWhole } from '../../../host/part-file.ts';
+import { noteProgress } from '../../../host/work-progress.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 
 /** An archive on the disk. */
@@ -104,6 +105,7 @@ export async function readMember(
     if (file !== null) await writeWhole(file, chunk, bytes);
     hash.update(chunk);
     bytes += chunk.length;
+    noteProgress();
   }
   if (bytes !== sizeBytes) throw archiveRefused(url, `"${name}" ends after ${bytes} of ${sizeBytes} bytes`);
   return `sha256:${hash.digest('hex')}`;

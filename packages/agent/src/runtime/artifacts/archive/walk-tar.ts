@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import type { ReadEntry } from 'tar';
+import { noteProgress } from '../../../host/work-progress.ts';
 import {
   type ArchiveEntry,
   type ArchiveToRead,
@@ -60,6 +61,7 @@ export async function walkTar(
       signal.throwIfAborted();
       bytes += chunk.length;
       limits.checkBytes(bytes);
+      noteProgress();
       // The parser would append whatever follows the last entry to one growing buffer.
       if (hasEnded) continue;
       if (!parser.write(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)))

@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { orNullOn } from '../../../errors/agent-error.ts';
+import { allPids, commandLineOf, cpuWaitMs, GONE_OR_FOREIGN } from '../../../host/process-table.ts';
 import { type CommandEnd, runCommand } from '../../../host/run-command.ts';
 import { buildTrialRoot, type Mount, TRIAL_HOME, type TrialView } from './trial-root.ts';
 
@@ -11,6 +13,8 @@ const UNSHARE = ['unshare', '--mount', '--net', '--ipc', '--pid', '--fork', '--k
 /** The shell that waits for the binary reports a fatal signal as an exit code. */
 const FATAL = ['SIGILL', 'SIGTRAP', 'SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGKILL', 'SIGSEGV', 'SIGSYS'] as const;
 const PROBE_MS = 30_000;
+/** How many times its timeout a trial may take on a host whose processors are busy. */
+const MAX_SLOWDOWN = 20;
 const NOTHING: TrialView = { shown: [], libraryDirs: [], nodeDirs: [], configs: { roots: [], others: [] } };
 
 /**
@@ -53,7 +57,7 @@ export async function runIsolated(isolation: Isolation, call: SandboxCall, signa
     const unit = `hoodcloud-trial-${randomUUID()}.service`;
     const [program = '', ...args] = [...launcherOf(isolation, unit, call.timeoutMs), 'sh', script];
     const how = { env: { PATH: SYSTEM_PATH, LANG: 'C' }, cwd: '/', timeoutMs: call.timeoutMs };
-    const end = await runCommand({ program, args, ...how }, signal);
+    const end = await runCommand({ program, args, ...how, excludedMs: cpuWaitOf(script) }, signal);
     if (end.timedOut && isolation === 'systemd') {
       await runCommand(
         { ...how, program: 'systemctl', args: ['stop', unit], timeoutMs: PROBE_MS },
@@ -67,6 +71,16 @@ export async function runIsolated(isolation: Isolation, call: SandboxCall, signa
   }
 }
 
+/** The sandbox is found by its command line, because one that systemd starts is not the agent's child. */
+function cpuWaitOf(script: string): () => number {
+  const isSandbox = (line: string): boolean => /^[^\0]*unshare\0/.test(line) && line.includes(script);
+  let pid: number | undefined;
+  return () => {
+    pid ??= allPids().find((one) => isSandbox(orNullOn(GONE_OR_FOREIGN, () => commandLineOf(one)) ?? ''));
+    return pid === undefined ? 0 : cpuWaitMs(pid);
+  };
+}
+
 /** The temporary directory may be missing or full, which must not count against the new binary. */
 export function scratchFolder(): Promise<string> {
   const name = 'hoodcloud-dry-start-';
@@ -77,7 +91,10 @@ function launcherOf(isolation: Isolation, unit: string, timeoutMs: number): stri
   if (isolation === 'agent') return UNSHARE;
   if (isolation === 'user') return [...UNSHARE, '--user', '--map-root-user'];
   // Its own limit ends the unit if the agent dies first.
-  const settings = [`RuntimeMaxSec=${timeoutMs + PROBE_MS}ms`, 'KillSignal=SIGKILL'].flatMap((one) => ['-p', one]);
+  const settings = [`RuntimeMaxSec=${MAX_SLOWDOWN * timeoutMs + PROBE_MS}ms`, 'KillSignal=SIGKILL'].flatMap((one) => [
+    '-p',
+    one,
+  ]);
   return ['systemd-run', '--quiet', '--wait', '--pipe', '--collect', `--unit=${unit}`, ...settings, '--', ...UNSHARE];
 }
 

@@ -1,4 +1,5 @@
 import type Docker from 'dockerode';
+import { callTimeoutMs, trackStep } from '../../../host/work-progress.ts';
 import { withoutTag } from '../../artifacts/image-reference.ts';
 import { ApiVersion } from './api-version.ts';
 import type { ContainerInspect, ImageInspect } from './container-inspect.ts';
@@ -57,17 +58,19 @@ export class DockerApi {
     what: string,
     signal: AbortSignal | null,
     work: (docker: Docker, options: CallOptions) => Promise<T>,
-    limitMs: number | null = ANSWER_MS,
+    limitMs: number | null = callTimeoutMs(ANSWER_MS),
   ): Promise<T> {
     const limit = limitMs === null ? null : AbortSignal.timeout(limitMs);
     const signals = [signal, limit].filter((given) => given !== null);
     try {
       signal?.throwIfAborted();
       const abortSignal = AbortSignal.any(signals);
-      return await work(await this.#docker(abortSignal), { abortSignal });
+      return await trackStep(what, work(await this.#docker(abortSignal), { abortSignal }));
     } catch (error) {
       if (signal?.aborted) throw signal.reason;
-      const cause = limit?.aborted ? new Error(`no response within ${ANSWER_MS / 1000} s`, { cause: error }) : error;
+      const cause = limit?.aborted
+        ? new Error(`no response within ${Number(limitMs) / 1000} s`, { cause: error })
+        : error;
       throw dockerError(cause, what, this.socketPath);
     }
   }

@@ -6,6 +6,7 @@ import { attributesOf, ownIds, syncFolder } from '../../../host/atomic-file.ts';
 import { explainingHostErrors } from '../../../host/host-error.ts';
 import { writePartFile } from '../../../host/part-file.ts';
 import { namesInFolder } from '../../../host/read-if-there.ts';
+import { trackStep } from '../../../host/work-progress.ts';
 import { BACKUP_FILE_MODE } from '../../backup/backup-manifest.ts';
 import { RuntimeError } from '../../contract/runtime-adapter.ts';
 import type { DockerApi } from '../api/docker-api.ts';
@@ -73,7 +74,11 @@ export async function loadImage(engine: DockerApi, { dir, backup }: KeptBackup, 
   const output = await engine.call(
     `load the image from ${path}`,
     signal,
-    async (docker, options) => text(await docker.loadImage(createReadStream(path), { quiet: true, ...options })),
+    async (docker, options) => {
+      const archive = createReadStream(path);
+      const loading = docker.loadImage(archive, { quiet: true, ...options });
+      return text(await trackStep(`read ${path}`, loading, () => archive.bytesRead));
+    },
     null,
   );
   if ((await engine.image(id)) === null) {
@@ -131,7 +136,9 @@ async function exportImage(engine: DockerApi, id: string, path: string, signal: 
     (docker, options) => requestExport(docker.modem, id, options.abortSignal),
     null,
   );
-  await writePartFile(path, { mode: BACKUP_FILE_MODE, ...ownIds() }, (file) => writeFile(file, archive));
+  await writePartFile(path, { mode: BACKUP_FILE_MODE, ...ownIds() }, (file) =>
+    trackStep(`write ${path}`, writeFile(file, archive), async () => (await file.stat()).size),
+  );
 }
 
 interface Modem {
