@@ -6,6 +6,7 @@ import { syncFolder } from '../host/atomic-file.ts';
 import { withFile } from '../host/read-if-there.ts';
 import { mountPoints } from '../host/replaceable.ts';
 import { callProgram } from '../host/run-command.ts';
+import { noteProgress } from '../host/work-progress.ts';
 import { inDirectories, lstatIfThere, mirrorDirectory, removeTree, runTool } from './pinned-directory.ts';
 import { type DataDirectory, type DataFile, forEachFile, type Listing, type Volume } from './survey.ts';
 
@@ -197,8 +198,7 @@ export class SavedTree {
 async function flush(path: string, signal: AbortSignal): Promise<void> {
   const opening = open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   await withFile(opening, async (file) =>
-    (await file.stat()).size < LARGE_BYTES
-      ? file.sync()
-      : runTool('sync', [`/proc/${process.pid}/fd/${file.fd}`], path, signal),
+    (await file.stat()).size < LARGE_BYTES ? file.sync() : runTool('sync', ['--', path], path, signal),
   ).catch(nullOn('ELOOP', 'ENOENT'));
+  noteProgress();
 }

@@ -5,6 +5,7 @@ import { AgentError } from '../errors/agent-error.ts';
 import { namesInFolder } from '../host/read-if-there.ts';
 import { mountPoints } from '../host/replaceable.ts';
 import { isWithin, resolveLinks } from '../host/resolve-links.ts';
+import { noteProgress } from '../host/work-progress.ts';
 import { lstatIfThere } from './pinned-directory.ts';
 import {
   type Coverage,
@@ -62,6 +63,7 @@ const TABLE = /^\d+\.(ldb|sst|blob)$/;
 /** The survey is held in memory. */
 const MOST_FILES = 500_000;
 const FILES_PER_TURN = 2_000;
+const FILES_PER_REPORT = 16;
 
 /** Lists what a scope covers now. The node may be running. Changes nothing. */
 export async function surveyData(
@@ -107,6 +109,7 @@ export async function forEachFile<T>(
   for (const item of items) {
     const pending = work(item);
     if (pending instanceof Promise) await pending;
+    if (done % FILES_PER_REPORT === 0) noteProgress();
     if (++done % FILES_PER_TURN === 0) await breathe(undefined, { signal });
   }
 }

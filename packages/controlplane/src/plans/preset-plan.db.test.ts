@@ -48,6 +48,22 @@ it("a command has its component's timeouts, unless runtime.yaml sets them", asyn
   expect(await budgets('tuned', 'el')).toMatchObject({ stop_node: 7000, acquire_artifact: 900_000 });
 });
 
+it('a plan warns if its checkpoints cover the whole chain', async () => {
+  await api.writeConfig('own/profile.yaml', 'chain_profile_id: own\nbinaries: [{ name: cometbft, extends: besu }]');
+  const node = { chain_profile_id: 'own', node_type: 'full' };
+  const power = { voting_power: 10, chain_power: 10, voting_power_at: new Date() };
+  await insertNode(api.database.db, { ...node, ...power, agent_capabilities: ['json_probes', 'checkpoints'] });
+  const { body } = await api.call<RolloutPlanView>('POST', '/rollouts/plan', {
+    ...node,
+    binary_name: 'cometbft',
+    strategy: 'canary',
+    target_version: 'v2',
+    target_binary_url: 'https://example.org/v2',
+    target_binary_checksum: checksumOf('b'),
+  });
+  expect(body.warnings[0]).toContain('You run every validator of this chain');
+});
+
 it('a plan keeps a node whose agent takes no checkpoint, and says so', async () => {
   await api.writeConfig('aged/profile.yaml', 'chain_profile_id: aged\nbinaries: [{ name: cometbft, extends: geth }]');
   const node = { chain_profile_id: 'aged', node_type: 'full' };

@@ -127,6 +127,15 @@ describe('the risk to the data', () => {
     expect((await commands())[a]).toBe(DataRestore.IF_POSSIBLE);
   });
 
+  it.each([
+    ['v1.0.1', 'none'],
+    ['v1.1.0', 'unreadable'],
+  ])('of Lighthouse %s without a checkpoint is %s', async (target_version, risk) => {
+    await api.writeConfig('cl/profile.yaml', 'chain_profile_id: cl\nbinaries: [{ name: cl, extends: lighthouse }]');
+    const { risks } = await completed({ chain_profile_id: 'cl', binary_name: 'cl', target_version });
+    expect(await risks()).toEqual([risk, risk]);
+  });
+
   it('asks before it restores every node of a chain', async () => {
     const { a, b, plan, request, checkpoint } = await completed();
     const { pool } = api.database;
