@@ -9,6 +9,7 @@ import {
   statfsSync,
   statSync,
   symlinkSync,
+  truncateSync,
   utimesSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -287,4 +288,22 @@ it('leaves the space that the migration needs', async () => {
   await expect(opened().plan({ ...EVERYTHING, migrationBytes: blocks * bsize }, NEVER)).rejects.toThrow(
     'for both the checkpoint and the migration',
   );
+});
+
+it('saves a large file before the stop', async () => {
+  const path = join(home, 'data/state.db/CURRENT');
+  truncateSync(path, 2 ** 27);
+  utimesSync(path, 1, 1);
+  await opened().prepare('a', EVERYTHING, NEVER);
+  expect(statSync(join(storeOf(home, 'a', 'saved'), 'data/state.db/CURRENT')).size).toBe(2 ** 27);
+});
+
+it('leaves a symlink in place that a checkpoint of 0.3.0 does not hold', async () => {
+  renameSync(join(home, 'data'), join(root, 'disk'));
+  relink('../disk', 'data');
+  await takeCheckpoint(opened(), 'a');
+  writeFiles(root, { 'state/a.ready': read('../state/a.ready').replace(',"savesInnerLinks":true', '') });
+  relink('state.db', 'data/current');
+  await opened().restore('a');
+  expect(read('data/current/CURRENT')).toBe('old');
 });

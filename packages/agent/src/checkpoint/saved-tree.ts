@@ -197,8 +197,11 @@ export class SavedTree {
 /** A symlink is flushed with its directory, and a file that has vanished needs nothing. */
 async function flush(path: string, signal: AbortSignal): Promise<void> {
   const opening = open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  await withFile(opening, async (file) =>
-    (await file.stat()).size < LARGE_BYTES ? file.sync() : runTool('sync', ['--', path], path, signal),
-  ).catch(nullOn('ELOOP', 'ENOENT'));
+  await withFile(opening, async (file) => {
+    if ((await file.stat()).size < LARGE_BYTES) return file.sync();
+    await runTool('sync', ['--', path], path, signal).catch((error: unknown) => {
+      if (signal.aborted || lstatIfThere(path)) throw error;
+    });
+  }).catch(nullOn('ELOOP', 'ENOENT'));
   noteProgress();
 }

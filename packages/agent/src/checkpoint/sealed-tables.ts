@@ -47,7 +47,8 @@ function nextFileOfManifest(path: string): number | null {
 
 /** An edit that was not written to its end does not count, because the database ignores it too. */
 function nextFileOfBlocks(bytes: Buffer): number | null {
-  let [next, begun]: (number | null)[] = [null, null];
+  let next: number | null = null;
+  let begun: number | null = null;
   for (let start = 0; start < bytes.length; start += BLOCK_BYTES) {
     let rest = bytes.subarray(start, start + BLOCK_BYTES);
     while (rest.length >= HEADER_BYTES) {

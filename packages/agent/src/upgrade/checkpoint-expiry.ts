@@ -31,9 +31,9 @@ export async function sweepCheckpoints({ store, log, now }: RunEnvironment, { ch
     const awaitsRepair =
       record.outcome === 'failed_rollback' && (await keptDownBy(store, record.binaryName))?.attemptId === attemptId;
     if (!awaitsRepair && !mayRollBack(record, now())) return 'none';
-    const { checkpoint, isFork } = recordedRequest(record);
+    const { checkpoint, purpose } = recordedRequest(record);
     // Past a fork the old release is of no use, so the migration gets the space.
-    return !isFork || checkpoint?.mode === 'required' || checkpoint?.downgradeDamages ? 'vital' : 'open';
+    return purpose !== 'fork' || checkpoint?.mode === 'required' || checkpoint?.downgradeDamages ? 'vital' : 'open';
   };
   for (const { attemptId, why } of (await checkpoints?.sweep(now(), useOf)) ?? []) {
     log.warn({ attempt: attemptId, reason: why }, 'a checkpoint was deleted');

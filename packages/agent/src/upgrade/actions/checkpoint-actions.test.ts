@@ -223,6 +223,16 @@ it.each([
   expect([result?.errorCode, await agent.checkpoints().list()]).toEqual([errorCode, []]);
 });
 
+it('waits for a copy that takes longer than its budget, as long as it works', async () => {
+  const { agent } = await migratingNode();
+  const slow = '#!/bin/sh\nfor n in $(seq 30); do sleep 0.1; done\nexec /bin/cp "$@"\n';
+  writeFileSync(join(agent.stateDir, 'cp'), slow, { mode: 0o755 });
+  vi.stubEnv('PATH', `${agent.stateDir}:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await agent.send(UPGRADE, { checkpoint: { mode: 'auto', timeoutMs: 2_500 } });
+  expect(await agent.checkpoints().list()).toMatchObject([{ state: 'ready' }]);
+}, 60_000);
+
 it('refuses a path outside the data directory from the control plane', async () => {
   const { agent } = await migratingNode();
   const result = await agent.send(UPGRADE, { checkpoint: { mode: 'auto', paths: [join(agent.dataDir, '..')] } });

@@ -164,8 +164,8 @@ async function isOwed(
 }
 
 /** The old release cannot go on there, so a refusal would be an outage. */
-function crossesFork({ cosmovisor }: AttemptRecord, { forFork }: ActionParams): boolean {
-  return forFork === true || cosmovisor !== undefined;
+function crossesFork({ cosmovisor }: AttemptRecord, { purpose }: ActionParams): boolean {
+  return purpose === 'fork' || purpose === 'arming' || cosmovisor !== undefined;
 }
 
 function noteOnStep({ progress }: AttemptRecord, { onProgress }: ActionParams, note: string): void {
