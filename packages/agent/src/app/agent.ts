@@ -18,6 +18,7 @@ import { readGovernance } from '../governance/read-governance.ts';
 import { faultPointFromEnvironment } from '../host/fault-point.ts';
 import { bootId } from '../host/process-table.ts';
 import { canChange, differencesNow, type HostWatch } from '../host-changes/host-watch.ts';
+import { ServiceWatch } from '../lifecycle/service-watch.ts';
 import { LocalRollback } from '../local-cli/rollback/local-rollback.ts';
 import { serveLocalSocket } from '../local-cli/rollback/socket-server.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
@@ -32,11 +33,11 @@ import { withSigning } from '../signing/watch/with-signing.ts';
 import { type AgentCredential, currentSecret, loadCredential } from '../state/agent-credential.ts';
 import { lockAgent } from '../state/agent-lock.ts';
 import { ContactLog } from '../state/gateway-contact.ts';
-import { KeptDownWatch } from '../upgrade/attempt/kept-down.ts';
 import { expireCheckpoints } from '../upgrade/checkpoint-expiry.ts';
 import { DiskRecovery } from '../upgrade/disk-recovery.ts';
 import { haltNoticeReader } from '../upgrade/fork/halt-notice.ts';
 import { AttemptStore, logQuarantine } from '../upgrade/record/attempt-store.ts';
+import { serviceOf } from '../upgrade/record/service-of.ts';
 import { ActivationWatch } from '../upgrade/staging/activation-watch.ts';
 import { StagedCommands } from '../upgrade/staging/staged-commands.ts';
 import { notSwapped, otherPlan, Staging } from '../upgrade/staging/staging.ts';
@@ -143,7 +144,16 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
     components: components.filter(({ binaryName }) => binaryName !== ownComponent(config)?.binary_name),
     log,
   });
-  const environment = { store, log, rotation, faultPoint: faultPointFromEnvironment(process.env), now: Date.now };
+  const services = new ServiceWatch(config.state_dir, log);
+  const { firstContact } = services;
+  const environment = {
+    store,
+    log,
+    rotation,
+    firstContact,
+    faultPoint: faultPointFromEnvironment(process.env),
+    now: Date.now,
+  };
   const reports: HandlerReports = {
     onProgress: (commandId, attemptId, progress) => {
       router.onProgress(commandId, attemptId, progress);
@@ -152,7 +162,6 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
     onResult: (result) => {
       router.onResult(result);
       for (const recovery of recoveries) recovery.wake();
-      for (const one of keptDown) void one.watch(signal);
     },
   };
   const stagedCommands = await StagedCommands.open(config.state_dir);
@@ -178,9 +187,6 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
     const isStaged = async () => (await stagedCommands.of(component.binaryName)) !== null;
     return new DiskRecovery({ environment, handler, component, runsAttempts, isStaged });
   });
-  const keptDown: KeptDownWatch[] = components.map(
-    (component) => new KeptDownWatch(environment, component, (work) => handler.tidyInTurn(component, work)),
-  );
   const hand: LocalRollback = new LocalRollback({
     store,
     handler,
@@ -214,6 +220,7 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
       }),
       onWelcome: (welcome) => {
         contact.connected();
+        services.onRules(welcome.startRules);
         router.onSession();
         markSession(config.state_dir).catch((error) => log.warn({ err: error }, 'could not record the session'));
         rotation.onWelcome(welcome.metricsWanted);
@@ -227,6 +234,7 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
         observeOnly ? refusePreflight(preflight) : selfUpgrade.preflight(preflight, handler),
       onGovernanceQuery: (query) => readGovernance(query, components),
       onSyncVerdict: (verdict) => rotation.onVerdict(verdict),
+      onStartRules: (rules) => services.onRules(rules),
       onLogQuery: logReporter(components),
       onResultAck: (commandId) => {
         const result = router.onResultAck(commandId);
@@ -250,10 +258,10 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
   await handler.resume(({ binaryName }) => !selfUpgrade.owns(binaryName));
   void gate?.track(handler.idle());
   await selfUpgrade.resume(host.upgradingNodeDir, signal);
+  const managed = components.filter(({ binaryName }) => !selfUpgrade.owns(binaryName));
   const activations = new ActivationWatch({
-    stateDir: config.state_dir,
     orders: stagedCommands,
-    components: components.filter(({ binaryName }) => !selfUpgrade.owns(binaryName)),
+    components: managed,
     activate: (order) => gate?.track(handler.activate(order)) ?? handler.activate(order),
     prepareSwap: (binaryName, order) => handler.prepareSwap(binaryName, order),
     expirePrefetch: (binaryName) => handler.expirePrefetch(binaryName),
@@ -264,7 +272,8 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
   });
   const activated = activations.run(signal);
   for (const recovery of recoveries) void recovery.run(signal);
-  for (const one of keptDown) void one.watch(signal);
+  for (const component of observeOnly ? [] : managed)
+    void services.follow(serviceOf(environment, component), (work) => handler.tidyInTurn(component, work), signal);
   for (const component of components) void expireCheckpoints(environment, component, signal);
   const closeSocket = await serveLocalSocket(config.state_dir, hand, log);
   log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'agent started');

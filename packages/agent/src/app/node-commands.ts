@@ -1,59 +1,90 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
 import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
+import type { ManagedService } from '../lifecycle/managed-service.ts';
+import { startService } from '../lifecycle/start-service.ts';
+import { type Stop, stopService } from '../lifecycle/stop-service.ts';
 import { needsDrain, whileDrained } from '../readiness/drain-from-command.ts';
-import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
-import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
 import { loadCredential } from '../state/agent-credential.ts';
 import { NodeMove } from '../state/node-move.ts';
-import { noteStoppedByHand } from '../upgrade/attempt/kept-down.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
+import { serviceOf } from '../upgrade/record/service-of.ts';
 import { DEFAULT_BUDGETS } from '../upgrade/record/upgrade-request.ts';
 
-/** Starts a component at an operator's request, which calls off a move that has not finished. */
-export async function nodeStart(config: AgentConfig, binaryName: string): Promise<void> {
-  const adapter = await idleComponent(config, binaryName);
+/** Long enough for a start that had read the intent just before `stop-node` wrote it. */
+const LATE_START_MS = 2_000;
+
+/**
+ * Starts a component at an operator's request, which calls off a move that has not finished.
+ * @param force the operator knows that no other node signs with its key
+ * @throws AgentError `upgrade_open` | `node_moving` | `duplicate_key`
+ */
+export async function nodeStart(config: AgentConfig, binaryName: string, force = false): Promise<void> {
+  const service = serviceNamed(config, binaryName);
+  const { runtime } = service.parts;
+  const { intent, status: before } = await service.peek();
+  const open = await openAttemptOf(config, binaryName);
+  if (before.held && !intent.isFenced && open !== null) {
+    throw new AgentError(
+      'upgrade_open',
+      `attempt ${open} of ${binaryName} is unfinished: see \`hoodcloud-agent status\``,
+    );
+  }
   const move = new NodeMove(config.state_dir);
   if (move.hasBegun && (await loadCredential(config.state_dir)) === null) {
     throw new AgentError('node_moving', `${binaryName} has moved out, and may run on another host by now`);
   }
   await move.callOff();
-  await adapter.prepare();
-  await adapter.start({ signal: AbortSignal.timeout(DEFAULT_BUDGETS.startMs), stableMs: 1_000 });
+  await runtime.prepare();
+  const budgets = { ...DEFAULT_BUDGETS, stableMs: 1_000 };
+  await startService(service, {
+    purpose: 'by_hand',
+    force,
+    wanted: null,
+    budgets,
+    before,
+    onProgress: () => undefined,
+  });
 }
 
-/** Stops a component at an operator's request. Upgrades leave it stopped. */
+/** Stops a component at an operator's request. It stays stopped, also if an upgrade is under way. */
 export async function nodeStop(
   config: AgentConfig,
   binaryName: string,
   supervisorToo: boolean,
   say: (line: string) => void = () => undefined,
 ): Promise<void> {
-  await stopComponent(config, binaryName, await idleComponent(config, binaryName), supervisorToo, say);
-  await noteStoppedByHand(config.state_dir, binaryName);
+  const service = serviceNamed(config, binaryName);
+  await stopComponent(config, service, { endsSupervisor: supervisorToo }, say);
+  if ((await openAttemptOf(config, binaryName)) === null) return;
+  await sleep(LATE_START_MS);
+  await stopComponent(config, service, { endsSupervisor: supervisorToo }, say);
+  if (await service.set('stopped')) return;
+  throw new AgentError(
+    'io_error',
+    `${binaryName} is stopped, but ${config.state_dir} cannot be written, so its unfinished upgrade may start it again: stop the agent too`,
+  );
 }
 
 /** Drains the node if it needs that, and stops the component. */
 export async function stopComponent(
   config: AgentConfig,
-  binaryName: string,
-  adapter: RuntimeAdapter,
-  supervisorToo: boolean,
+  service: ManagedService,
+  how: Pick<Stop, 'holds' | 'endsSupervisor'>,
   say: (line: string) => void,
 ): Promise<void> {
-  const stop = async (): Promise<void> => {
-    const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);
-    await adapter.stop(signal);
-    if (supervisorToo && adapter instanceof ProcessAdapter) await adapter.shutDown(signal);
-  };
-  if (!needsDrain(config, binaryName) || (await adapter.status()).mainPid === null) return stop();
+  const { binaryName, runtime } = service.parts;
+  const stop = (): Promise<void> =>
+    stopService(service, { ...how, purpose: 'by_hand', signal: AbortSignal.timeout(DEFAULT_BUDGETS.stopMs) });
+  if (!needsDrain(config, binaryName) || (await runtime.status()).mainPid === null) return stop();
   say(`Draining for ${config.readiness?.drain_seconds} s before the stop.`);
   await whileDrained(config, pino({ level: 'warn' }, pino.destination(2)), stop);
 }
 
-/** @throws AgentError `unknown_component` | `upgrade_open` */
-async function idleComponent(config: AgentConfig, binaryName: string): Promise<RuntimeAdapter> {
+/** @throws AgentError `unknown_component` */
+export function serviceNamed(config: AgentConfig, binaryName: string): ManagedService {
   const component = config.components.find((one: ComponentConfig) => one.binary_name === binaryName);
   if (component === undefined) {
     const known = config.components.map((one) => one.binary_name).join(', ');
@@ -63,15 +94,11 @@ async function idleComponent(config: AgentConfig, binaryName: string): Promise<R
     );
   }
   // Unlike an upgrade, this concerns only the named component, even if another one shares its binary.
-  const adapter = adapterFor({ ...config, components: [component] }, component, sharedByAdapters());
-  const open = await openAttemptOf(config, binaryName);
-  if ((await adapter.status()).held && open !== null) {
-    throw new AgentError(
-      'upgrade_open',
-      `attempt ${open} of ${binaryName} is unfinished: see \`hoodcloud-agent status\``,
-    );
-  }
-  return adapter;
+  const runtime = adapterFor({ ...config, components: [component] }, component, sharedByAdapters());
+  return serviceOf(
+    { store: AttemptStore.look(config.state_dir, () => undefined), now: Date.now },
+    { binaryName, runtime },
+  );
 }
 
 /** A hold belongs to the attempt that is open or failed to roll back. An operator may clear any other hold. */

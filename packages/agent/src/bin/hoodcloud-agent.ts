@@ -92,11 +92,12 @@ withConfig('run', 'connect to the control plane, report node status and run upgr
   },
 );
 
-withNode('start-node', 'start a component that an operator stopped')
+withNode('start-node', 'start a component that was stopped or kept down')
   .argument('<binary_name>')
-  .action(async (binaryName: string, options: NodeFlags) => {
+  .option('--force', 'start it although another node was last known to run with its validator key', false)
+  .action(async (binaryName: string, options: NodeFlags & { force: boolean }) => {
     const { nodeStart } = await import('../app/node-commands.ts');
-    await nodeStart(await loadNodeConfig(options, binaryName), binaryName);
+    await nodeStart(await loadNodeConfig(options, binaryName), binaryName, options.force);
   });
 
 withNode('stop-node', 'stop a component; it stays stopped, even after an upgrade')

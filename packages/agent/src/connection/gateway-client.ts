@@ -14,6 +14,7 @@ import {
   type LogReport,
   type Preflight,
   type PreflightResult,
+  type StartRules,
   type SyncVerdict,
   type Welcome,
 } from '@hoodcloud/contracts/wire/agent-v1';
@@ -40,6 +41,7 @@ export interface GatewayListener {
   readonly onPreflight: (preflight: Preflight) => Promise<PreflightResult | null>;
   /** Never rejects. */
   readonly onGovernanceQuery: (query: GovernanceQuery) => Promise<GovernanceReport>;
+  readonly onStartRules: (rules: StartRules) => void;
   readonly onSyncVerdict: (verdict: SyncVerdict) => void;
   /** Never rejects. */
   readonly onLogQuery: (query: LogQuery) => Promise<LogReport>;
@@ -162,6 +164,9 @@ export class GatewayClient {
         break;
       case 'governanceQuery':
         void listener.onGovernanceQuery(message.value).then((value) => this.send({ case: 'governanceReport', value }));
+        break;
+      case 'startRules':
+        listener.onStartRules(message.value);
         break;
       case 'syncVerdict':
         listener.onSyncVerdict(message.value);

@@ -164,7 +164,6 @@ export class UpgradeHandler {
       request: readPayload(payload),
       payload: toJson(UpgradePayloadSchema, payload),
       component: this.component(order.binaryName),
-      wantedRunning: order.wantedRunning,
       stagedFork: stored.cosmovisor ?? null,
     };
   }

@@ -17,7 +17,7 @@ import { urlsOf } from './artifact-urls.ts';
  */
 const NEEDED_IF: Readonly<
   Record<
-    Exclude<AgentCapability, 'preflight' | 'stays_armed' | 'governance' | 'logs'>,
+    Exclude<AgentCapability, 'preflight' | 'stays_armed' | 'governance' | 'logs' | 'start_rules'>,
     (payload: UpgradePayload) => boolean
   >
 > = {

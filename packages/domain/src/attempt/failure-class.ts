@@ -86,6 +86,8 @@ const AGENT_ERROR_CLASSES = {
   changed_meanwhile: 'node',
   checkpoint_gone: 'node',
   container_changed: 'node',
+  duplicate_key: 'node',
+  node_down: 'node',
   hook_failed: 'node',
   link_not_replaced: 'node',
   made_to_fail: 'node',

@@ -301,7 +301,10 @@ export const WAITING_REASONS = {
   },
   // finished
   attempt_ended: { from: 'end', next: 'Nothing: it has finished.' },
-  left_stopped: { from: 'end', next: 'Start the node yourself when it should run.' },
+  left_stopped: {
+    from: 'end',
+    next: 'When it should run, and no other node signs with its key, use `hoodcloud-agent start-node` on its host.',
+  },
   validation_skipped: { from: 'end', next: 'Check the health of the node yourself.' },
   upgrade_rolled_back: { from: 'end', next: READ_LOG },
   upgrade_untouched: { from: 'end', next: READ_LOG },

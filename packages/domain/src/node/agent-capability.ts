@@ -20,6 +20,7 @@ const CAPABILITIES = {
   checkpoints: 'checkpoints of chain data',
   prefetch: 'downloads ahead of a batch',
   stays_armed: 'staying armed during a patch or a replacement',
+  start_rules: 'keeping a node down while another one uses its key',
   governance: 'reading governance proposals and plans',
 } as const;
 

@@ -4,7 +4,7 @@ import type { ReasonDefinition } from './reason-definition.ts';
 export const ATTEMPT_REASONS = {
   left_stopped: {
     severity: 'warning',
-    sentence: 'The node was already stopped, so it was upgraded and left stopped, without a health check.',
+    sentence: 'The node got its files and was left stopped, without a health check.{why?}',
   },
   upgrade_rolled_back: { severity: 'warning', sentence: 'The upgrade failed and was rolled back: {error}' },
   upgrade_untouched: {

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeDeparture } from '@hoodcloud/contracts/wire/agent-v1';
-import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import { type AgentConfig, type ComponentConfig, loadAgentConfig } from '../../config/agent-config.ts';
 import { nodeName, nodesOf, selectNode } from '../../config/host-nodes.ts';
 import { AgentError } from '../../errors/agent-error.ts';
@@ -10,13 +9,12 @@ import { compareHost } from '../../host-changes/compare-host.ts';
 import { ConfigDraft } from '../../host-changes/config-draft.ts';
 import { type HostReading, serviceNames } from '../../host-changes/host-change.ts';
 import { readHost } from '../../host-changes/read-host.ts';
-import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import { lockUnit } from '../../runtime/systemd/lock-unit.ts';
 import { Systemctl } from '../../runtime/systemd/systemctl.ts';
 import { isOwnComponent } from '../../self-upgrade/own-component.ts';
 import { forgetCredential } from '../../state/agent-credential.ts';
 import { NodeMove } from '../../state/node-move.ts';
-import { stopComponent } from '../node-commands.ts';
+import { serviceNamed, stopComponent } from '../node-commands.ts';
 import { report, requireIdle, saveDraft } from './host-files.ts';
 import { type SeenContainers, seeContainers, stepsForContainer, stoppedTwins } from './other-starters.ts';
 import type { RefreshParts } from './refresh-host.ts';
@@ -61,7 +59,7 @@ export async function moveOut(
   for (const component of components) {
     await new DiskReserve(node.state_dir, component.binary_name).release();
     // The lock of a unit has taken the place of its hold, and a container is gone.
-    if (component.runtime.type !== 'process') await adapterOf(node, component).leave();
+    if (component.runtime.type !== 'process') await serviceNamed(node, component.binary_name).parts.runtime.leave();
   }
   await saveDraft(file, draft, parts);
 }
@@ -98,16 +96,12 @@ async function shutAgentOut(node: AgentConfig, move: NodeMove, seen: SeenContain
   }
 }
 
-function adapterOf(node: AgentConfig, component: ComponentConfig): RuntimeAdapter {
-  return adapterFor({ ...node, components: [component] }, component, sharedByAdapters());
-}
-
 async function stopForGood(node: AgentConfig, component: ComponentConfig, say: RefreshParts['say']): Promise<void> {
   const { runtime, binary_name } = component;
-  const adapter = adapterOf(node, component);
+  const service = serviceNamed(node, binary_name);
+  const adapter = service.parts.runtime;
   if (runtime.type !== 'process') await adapter.prepare();
-  await adapter.hold();
-  await stopComponent(node, binary_name, adapter, true, say);
+  await stopComponent(node, service, { holds: true, endsSupervisor: true }, say);
   if (runtime.type !== 'systemd') return say(`Stopped ${adapter.serviceName()}.`);
   const systemctl = new Systemctl().forUser(runtime.user);
   for (const { unit } of [runtime, ...(runtime.additional_units ?? [])]) {

@@ -1,6 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import { followLinks, tempBeside } from '../../host/atomic-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
+import { intentFile } from '../../lifecycle/state-file.ts';
 import { backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { stopGuardPath } from '../../runtime/systemd/stop-guard.ts';
 import { Systemctl } from '../../runtime/systemd/systemctl.ts';
@@ -28,7 +29,7 @@ function unsettled({ records }: Patient, { config }: ExaminedComponent) {
 
 function orphanHold(patient: Patient, component: ExaminedComponent): Finding[] {
   const { config, status, adapter } = component;
-  if (status?.held !== true) return [];
+  if (status?.held !== true || intentFile(patient.config.state_dir, config.binary_name).read()?.isFenced) return [];
   const check = `${config.binary_name} hold`;
   const owner = unsettled(patient, component);
   if (owner === undefined) {

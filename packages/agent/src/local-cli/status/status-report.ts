@@ -1,3 +1,4 @@
+import { whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import { adapterFor, type SharedByAdapters, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../../config/agent-config.ts';
@@ -9,6 +10,7 @@ import { isAgentRunning } from '../../state/agent-lock.ts';
 import { type Contact, readContact } from '../../state/gateway-contact.ts';
 import { type AttemptRecord, openOperations } from '../../upgrade/record/attempt-record.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import { serviceOf } from '../../upgrade/record/service-of.ts';
 import { type Version, versionNames } from '../rollback/rollback-preview.ts';
 
 /** What `hoodcloud-agent status` reports, and prints with `--json`. */
@@ -29,8 +31,10 @@ export interface ComponentStatus {
   readonly runtime: string;
   /** Null if the runtime does not respond; `error` has the reason. */
   readonly state: RuntimeStatus['state'] | null;
-  /** An upgrade prevents it from starting automatically. */
+  /** An upgrade, or another node that uses its key, prevents it from starting automatically. */
   readonly held: boolean;
+  /** Why no upgrade starts it; absent if it is meant to run. */
+  readonly stays_down?: string;
   readonly main_pid: number | null;
   readonly restarts: number;
   readonly running: Version;
@@ -87,16 +91,21 @@ async function componentStatus(
   const names = versionNames(records);
   const version = (checksum: string | null): Version => ({ checksum, version: names.get(checksum ?? '') ?? null });
   const adapter = adapterFor(config, component, shared);
-  const { status, error } = await adapter.status().then(
-    (found) => ({ status: found, error: null }),
-    (failed: unknown) => ({ status: null, error: describeError(failed).message }),
+  const store = AttemptStore.look(config.state_dir, () => undefined);
+  const service = serviceOf({ store, now: Date.now }, { binaryName: component.binary_name, runtime: adapter });
+  const { status, intent, error } = await service.peek().then(
+    (found) => ({ ...found, error: null }),
+    (failed: unknown) => ({ status: null, intent: null, error: describeError(failed).message }),
   );
+  const { ban } = service;
+  const staysDown = intent && whyDown(ban && intent.isFenced ? { state: 'duplicate_key', detail: ban.holder } : intent);
   return {
     binary_name: component.binary_name,
     service: adapter.serviceName(),
     runtime: adapter.runtimeType,
     state: status?.state ?? null,
     held: status?.held ?? false,
+    ...(staysDown && { stays_down: staysDown }),
     main_pid: status?.mainPid ?? null,
     restarts: status?.restarts ?? 0,
     running: version(status?.runningChecksum ?? null),
@@ -140,8 +149,10 @@ export function statusText(report: StatusReport): string {
 
 function componentLines(component: ComponentStatus): string[] {
   const { binary_name, service, runtime, state, held, main_pid, restarts, running, installed, open, error } = component;
+  const { stays_down } = component;
   const lines = [
-    `${binary_name}  ${state ?? 'unknown'}${held ? ', held down by an upgrade' : ''}  (${runtime}: ${service})`,
+    `${binary_name}  ${state ?? 'unknown'}${held ? `, held down${stays_down ? '' : ' by an upgrade'}` : ''}  (${runtime}: ${service})`,
+    ...(stays_down ? [`  stays down, because ${stays_down}`] : []),
   ];
   if (error !== null) return [...lines, `  its status can't be read: ${error}`, ...openLines(component)];
   lines.push(

@@ -201,10 +201,17 @@ export interface RuntimeStatus {
   /** A container's image reference, if it is known to come from a registry. */
   readonly image?: string;
   /**
-   * The node exited on its own, even if its wrapper lives on, and has not been stopped or started since. An upgrade
-   * starts it again.
+   * The node exited on its own, even if its wrapper lives on, and has not been stopped or started since.
    */
   readonly crashed?: boolean;
+  /** It has ended without counting as a crash, and no request to stop it was seen. */
+  readonly exited?: boolean;
+  /** Its last exit, if the service's definition forbids a restart after it. */
+  readonly declaredStop?: string;
+  /** Whether the runtime starts it at boot. `none`: it does not, and has no switch for that. Absent if unknown. */
+  readonly autostart?: 'enabled' | 'disabled' | 'none';
+  /** The other units that are stopped and started with it; absent if there are none. */
+  readonly companions?: readonly (RuntimeStatus & { readonly unit: string })[];
   /**
    * The node's own process, which under a wrapper is not the main one. Null while only a wrapper runs, and absent if
    * the runtime cannot identify it.
@@ -323,6 +330,9 @@ export class RuntimeError extends AgentError {}
 
 /** A runtime on another machine did not answer. That fails an upgrade, but an undo waits until it is back. */
 export class RuntimeOutage extends RuntimeError {}
+
+/** An operator has masked the service. */
+export class ServiceMasked extends RuntimeError {}
 
 /** Whether the service is anything but stopped by an operator. */
 export function isMeantToRun({ wantedRunning, crashed }: RuntimeStatus): boolean {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessIdentity } from '../../host/process-table.ts';
 import type { StartOptions } from '../contract/runtime-adapter.ts';
 import { restartedBy, type StartVerdict, startFailed } from '../service/error-line.ts';
-import { describeEnd, type UnitView } from './unit-properties.ts';
+import { describeEnd, hasFinalExit, type UnitView } from './unit-properties.ts';
 
 const POLL_MS = 200;
 /** The first poll can come before systemd has run the job, and the stable time counts from the first that sees the unit. */
@@ -48,7 +48,8 @@ export class StartEvaluator {
     // systemd counts a restart when it queues the job for it, not while the unit waits for that
     const awaited = view.subState.startsWith('auto-restart') && !view.jobQueued;
     const restarts = this.#restartsBefore + view.restarts + Number(awaited);
-    if (view.activeState === 'failed' && view.restartsByItself && restarts < this.#toleratedRestarts) {
+    const mayRestart = view.restartsByItself && !hasFinalExit(view);
+    if (view.activeState === 'failed' && mayRestart && restarts < this.#toleratedRestarts) {
       this.#restartsBefore = restarts + 1;
       return { ...this.#startOver(), kind: 'start_again' };
     }

@@ -13,7 +13,7 @@ import type { Systemctl } from './systemctl.ts';
 import { UnitControl } from './unit-control.ts';
 import { exitByJournal, exitOf, type UnitEvent, UnitLog } from './unit-log.ts';
 import { UnitNeighbours } from './unit-neighbours.ts';
-import { isActivating, type UnitView, wantedRunning } from './unit-properties.ts';
+import { hasFinalExit, isActivating, type UnitView, wantedRunning } from './unit-properties.ts';
 import { refusalOf, type UnitSettings, warningsOf } from './unit-settings.ts';
 import type { StatusSample } from './unit-status.ts';
 
@@ -121,6 +121,8 @@ export class SystemdService {
       installedChecksum,
       // A held unit is down because of an upgrade.
       crashed: !held && ((state === 'running' && node.exited) || (await this.#hasCrashed(found))),
+      ...(hasFinalExit(view) && { declaredStop: `status ${view.exitStatus} is in RestartPreventExitStatus=` }),
+      autostart: view.autostart,
       nodeProcess: node.process,
       activating: isActivating(view, processes.length),
     };

@@ -1,6 +1,7 @@
 import { removeDurably, replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { isMeantToRun, RuntimeError, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
+import { safetyStopOf } from '../service/safety-stop.ts';
 import type { SystemdService } from './systemd-service.ts';
 
 /**
@@ -67,9 +68,9 @@ export class UnitGroup {
   async status(): Promise<RuntimeStatus> {
     const [own, others] = await Promise.all([
       this.#own.status(),
-      Promise.all(this.#others.map((service) => service.status())),
+      Promise.all(this.#others.map(async (service) => ({ ...(await service.status()), unit: service.unit }))),
     ]);
-    return groupStatus(own, others);
+    return { ...groupStatus(own, others), companions: others };
   }
 
   isHeld(): Promise<boolean> {
@@ -166,7 +167,8 @@ function recordOf({ holdPath }: SystemdService): string {
 async function remember(service: SystemdService, ifStopped: 'forget' | 'keep' = 'forget'): Promise<void> {
   const status = await service.status();
   if (status.held) return;
-  if (isMeantToRun(status)) await replaceFile(recordOf(service), status.crashed ? 'crashed' : 'running');
+  const isFinal = status.crashed && (await safetyStopOf(service, status)) !== undefined;
+  if (isMeantToRun(status) && !isFinal) await replaceFile(recordOf(service), status.crashed ? 'crashed' : 'running');
   else if (ifStopped === 'forget') await forget(service);
 }
 

@@ -31,6 +31,9 @@ export interface UnitView {
     readonly changed: number;
   };
   readonly restartsByItself: boolean;
+  /** The statuses of `RestartPreventExitStatus=`. A signal is not the node's own decision, so none is listed. */
+  readonly finalStatuses: readonly number[];
+  readonly autostart: NonNullable<RuntimeStatus['autostart']>;
   readonly killMode: string;
   /** Number of the signal that asks it to stop. */
   readonly killSignal: number;
@@ -43,6 +46,8 @@ export interface UnitView {
 
 /** CLD_KILLED and CLD_DUMPED of waitid(2): the main process was killed by a signal. */
 const ENDED_BY_SIGNAL = ['2', '3'];
+
+const AUTOSTART: Readonly<Record<string, UnitView['autostart']>> = { enabled: 'enabled', disabled: 'disabled' };
 
 /** The properties requested from `systemctl show`. It prints them in its own order, so values are found by name. */
 export const UNIT_PROPERTIES = propertiesReadBy(unitViewOf);
@@ -78,6 +83,8 @@ export function unitViewOf(values: Properties): UnitView {
       changed: Number(value('StateChangeTimestampMonotonic')),
     },
     restartsByItself: !['', 'no'].includes(value('Restart')),
+    finalStatuses: namesIn(value('RestartPreventExitStatus')).map(Number).filter(Number.isInteger),
+    autostart: AUTOSTART[value('UnitFileState')] ?? 'none',
     killMode: value('KillMode'),
     killSignal: Number(value('KillSignal')),
     rootDirectory: value('RootDirectory'),
@@ -115,6 +122,11 @@ export function isActivating(view: UnitView, processes: number): boolean {
 export function wantedRunning(view: UnitView, state: RuntimeStatus['state']): boolean {
   if (state === 'stopping') return view.activeState === 'deactivating' && !view.jobQueued && view.restartsByItself;
   return state !== 'stopped';
+}
+
+/** Whether the unit forbids a restart after the way in which its last main process exited. */
+export function hasFinalExit({ mainPid, exitedBySignal, exitStatus, finalStatuses }: UnitView): boolean {
+  return mainPid === null && !exitedBySignal && exitStatus !== 0 && finalStatuses.includes(exitStatus);
 }
 
 /** Describes how the last main process exited, for the operator. */

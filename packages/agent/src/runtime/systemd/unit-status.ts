@@ -5,7 +5,7 @@ import { errnoOf } from '../../errors/agent-error.ts';
 import { followLinks } from '../../host/atomic-file.ts';
 import { allPids, executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 import { NOT_THERE } from '../../host/read-if-there.ts';
-import { RuntimeError, type RuntimeStatus } from '../contract/runtime-adapter.ts';
+import { RuntimeError, type RuntimeStatus, ServiceMasked } from '../contract/runtime-adapter.ts';
 import type { Systemctl } from './systemctl.ts';
 import { type UnitView, unitState } from './unit-properties.ts';
 import type { UnitSettings } from './unit-settings.ts';
@@ -64,7 +64,7 @@ export class UnitStatusReader {
   #notLoaded(loadState: string): RuntimeError {
     const why: Record<string, string> = { 'not-found': 'there is no such unit', masked: 'the unit is masked' };
     const sentence = `${this.unit} cannot be managed: ${why[loadState] ?? `its load state is ${loadState}`}. Check the unit in the agent's configuration.`;
-    return new RuntimeError('unit_not_loaded', sentence);
+    return new (loadState === 'masked' ? ServiceMasked : RuntimeError)('unit_not_loaded', sentence);
   }
 }
 

@@ -1,5 +1,6 @@
 import { checksumOf } from '../../host/file-hash.ts';
 import type { CommandEnd } from '../../host/run-command.ts';
+import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 
 /** How a fake artifact behaves when it runs. */
 export type FakeBehaviour = 'runs' | 'crashes' | 'slow_to_stop';
@@ -35,6 +36,8 @@ export class FakeHost {
   wanted = false;
   /** The process exited by itself and the service manager does not start it again. */
   gaveUp = false;
+  /** What the service manager shows beyond the process, such as whether the service is enabled. */
+  shows: Partial<RuntimeStatus> = {};
   restarts = 0;
   process: FakeProcess | null = null;
   /** The process was asked to stop and has not exited yet. */

@@ -64,6 +64,7 @@ export class FakeRuntime implements RuntimeAdapter {
       runningChecksum: process?.checksum ?? null,
       installedChecksum: installed,
       crashed: this.#host.gaveUp,
+      ...this.#host.shows,
     };
   }
 
@@ -86,6 +87,7 @@ export class FakeRuntime implements RuntimeAdapter {
   async stop(signal: AbortSignal): Promise<void> {
     this.#beforeCall('stop');
     const host = this.#host;
+    if (!host.held) host.gaveUp = false;
     if (host.process === null && !host.wanted) return;
     host.journal.push('stop');
     host.wanted = false;

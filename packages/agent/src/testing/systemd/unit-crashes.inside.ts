@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
+import { servicesInMemory } from '../fake/service-in-memory.ts';
 import { shell, soon, systemctl, UnitUnderTest, until } from './unit-under-test.ts';
 
 let unit: UnitUnderTest;
@@ -79,6 +80,24 @@ it.each([
     await until(hasCrashed);
   },
 );
+
+it.each([
+  [129, 'true', 'safety_stop'],
+  [6, 'true', 'run'],
+  [1, 'systemctl -q disable', 'disabled'],
+])('reads the run intent of an enabled unit that exited with %i, after `%s`', async (status, command, state) => {
+  unit = await UnitUnderTest.write({
+    service: `${script(0)}\nRestartPreventExitStatus=78 129 SIGABRT\n[Install]\nWantedBy=multi-user.target`,
+  });
+  await systemctl('-q', 'enable', unit.name);
+  const service = servicesInMemory()(await unit.started());
+  await service.observe();
+  await exit(status)();
+  await reaches('ActiveState', 'failed');
+  await shell(`${command} ${unit.name}`);
+  expect((await service.observe()).intent.state).toBe(state);
+  await systemctl('-q', 'disable', unit.name);
+});
 
 it('does not take a unit that never ran, or that a hold kept down, for crashed', async () => {
   unit = await UnitUnderTest.write({ service: script(0) });

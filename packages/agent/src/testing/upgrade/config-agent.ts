@@ -14,9 +14,11 @@ import { pino } from 'pino';
 import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { checksumOf } from '../../host/file-hash.ts';
-import { KeptDownWatch } from '../../upgrade/attempt/kept-down.ts';
+import { followService } from '../../lifecycle/keep-down.ts';
+import type { ManagedService } from '../../lifecycle/managed-service.ts';
 import type { HostDifference } from '../../upgrade/executor/action.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import { serviceOf } from '../../upgrade/record/service-of.ts';
 import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
 import { Staging } from '../../upgrade/staging/staging.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
@@ -32,6 +34,8 @@ export class ConfigAgent {
   readonly host = new FakeHost(checksumOf('old binary'));
   readonly target = this.host.publish(URL, 'new binary');
   readonly differences: HostDifference[] = [];
+  clockAheadMs = 0;
+  firstContact: (() => Promise<boolean>) | undefined;
   readonly #folder: string;
   #commands = 0;
 
@@ -70,15 +74,14 @@ export class ConfigAgent {
     return results.at(-1);
   }
 
-  /** Resolves when the agent no longer takes the node for kept down by an undo. */
-  async watchKeptDown(signal: AbortSignal): Promise<void> {
-    const { handler } = await this.#start();
-    const component = handler.component('node');
-    const environment = {
-      store: await AttemptStore.open(this.#folder, () => undefined),
-      log: pino({ level: 'silent' }),
-    };
-    await new KeptDownWatch(environment, component, (work) => handler.tidyInTurn(component, work)).watch(signal);
+  service(): ManagedService {
+    const environment = { store: AttemptStore.look(this.#folder, () => undefined), now: Date.now };
+    return serviceOf(environment, { binaryName: 'node', runtime: new FakeRuntime(this.host) });
+  }
+
+  /** One of the looks that the agent takes between attempts. */
+  watch(): Promise<void> {
+    return followService(this.service());
   }
 
   get stateDir(): string {
@@ -105,7 +108,13 @@ export class ConfigAgent {
     faultPoint: FaultPoint = async () => undefined,
   ): Promise<{ handler: UpgradeHandler; results: CommandResult[] }> {
     const store = await AttemptStore.open(this.#folder, () => undefined);
-    const environment = { store, log: pino({ level: 'silent' }), faultPoint, now: Date.now };
+    const environment = {
+      store,
+      log: pino({ level: 'silent' }),
+      faultPoint,
+      now: () => Date.now() + this.clockAheadMs,
+      firstContact: this.firstContact,
+    };
     const component = {
       binaryName: 'node',
       dataDir: this.dataDir,

@@ -5,6 +5,7 @@ import type { ActionBudgets } from '../../upgrade/executor/action.ts';
 import { type AttemptFailure, newProgress } from '../../upgrade/executor/attempt-progress.ts';
 import { type ExecutionOutcome, execute } from '../../upgrade/executor/executor.ts';
 import { DEFAULT_BUDGETS } from '../../upgrade/record/upgrade-request.ts';
+import { servicesInMemory } from '../fake/service-in-memory.ts';
 
 /** Runs one upgrade of a binary, including any undo, without keeping a record. */
 export async function runUpgrade(
@@ -16,10 +17,14 @@ export async function runUpgrade(
   const budgets = { ...DEFAULT_BUDGETS, ...changes };
   const progress = newProgress();
   const nothing = async (): Promise<void> => undefined;
+  const service = servicesInMemory()(runtime);
   const outcome = await execute({
     actions: UPGRADE_ACTIONS,
     params: {
       runtime,
+      service,
+      purpose: 'upgrade',
+      ifDown: 'refuse',
       artifact,
       configFiles: [],
       driftPolicy: 'fail',
@@ -27,7 +32,7 @@ export async function runUpgrade(
       backupDir,
       earlierBackupDirs: [],
       budgets,
-      before: await findBeforeState(runtime, budgets.stableMs),
+      before: await findBeforeState(service, budgets.stableMs),
     },
     progress,
     save: nothing,

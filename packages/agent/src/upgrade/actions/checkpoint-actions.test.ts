@@ -65,10 +65,12 @@ it('keeps a checkpoint that the data depends on while a failed undo has the node
   const store = await AttemptStore.open(agent.stateDir, () => undefined);
   const record = await store.load('first');
   const checkpoints = agent.checkpoints();
-  const isKeptForAYear = async (hasRunSince: boolean) => {
-    await store.save({ ...record, outcome: 'failed_rollback', progress: { ...record.progress, hasRunSince } });
+  const isKeptForAYear = async (runs: boolean) => {
+    agent.host.process = null;
+    if (runs) agent.host.spawn();
+    await store.save({ ...record, outcome: 'failed_rollback' });
     const now = () => Date.now() + 365 * 86_400_000;
-    await sweepCheckpoints({ store, log: pino({ level: 'silent' }), now }, { checkpoints });
+    await sweepCheckpoints({ store, log: pino({ level: 'silent' }), now }, { ...agent.service().parts, checkpoints });
     return (await checkpoints.list()).some(({ state }) => state === 'ready');
   };
   expect([await isKeptForAYear(false), await isKeptForAYear(true)]).toEqual([true, false]);
@@ -86,25 +88,22 @@ it('does not start a node that its operator had stopped, when a fixed release fo
   expect([host.installed, agent.starts()]).toEqual([fixed.checksum, 0]);
 });
 
-it.for([true, false])(
-  'starts a kept-down node unless it was started and stopped by hand: %s',
-  async (byHand, { signal }) => {
-    const { agent, host, release } = await migratingNode();
-    await agent.send(UPGRADE, DAMAGES);
-    await agent.checkpoints().delete('first');
-    await agent.send(COMPENSATE, {});
-    if (byHand) {
-      host.wanted = true;
-      host.spawn();
-    }
-    await agent.watchKeptDown(byHand ? signal : AbortSignal.timeout(200));
-    host.wanted = false;
-    host.process = null;
-    const fixed = release('fixed');
-    const result = await agent.send(UPGRADE, { attemptId: 'second', artifact: fixed });
-    expect([host.installed, result?.leftStopped, host.process === null]).toEqual([fixed.checksum, byHand, byHand]);
-  },
-);
+it.for([true, false])('starts a kept-down node unless it was started and stopped by hand: %s', async (byHand) => {
+  const { agent, host, release } = await migratingNode();
+  await agent.send(UPGRADE, DAMAGES);
+  await agent.checkpoints().delete('first');
+  await agent.send(COMPENSATE, {});
+  if (byHand) {
+    host.wanted = true;
+    host.spawn();
+  }
+  await agent.watch();
+  host.wanted = false;
+  host.process = null;
+  const fixed = release('fixed');
+  const result = await agent.send(UPGRADE, { attemptId: 'second', artifact: fixed });
+  expect([host.installed, result?.leftStopped, host.process === null]).toEqual([fixed.checksum, byHand, byHand]);
+});
 
 it.each([
   ['that needs no data restored', AUTO, Outcome.COMPLETED],

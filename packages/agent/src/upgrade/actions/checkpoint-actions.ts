@@ -5,6 +5,7 @@ import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { CheckpointPlan, CheckpointRequest } from '../../checkpoint/checkpoint-plan.ts';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import { AgentError, describeError } from '../../errors/agent-error.ts';
+import { keepDown } from '../../lifecycle/keep-down.ts';
 import type { ActionParams, Component, Findings, UpgradeAction } from '../executor/action.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { RequestedCheckpoint, UpgradeRequest } from '../record/upgrade-request.ts';
@@ -192,8 +193,7 @@ function guarded(action: UpgradeAction, attempt: Attempt): UpgradeAction {
       await action.compensate(params);
       const why = wouldDamage(attempt, params) ? await obstacleToUndo(attempt) : null;
       if (why === null) return;
-      attempt.record.progress.staysDown = true;
-      await params.runtime.release();
+      await keepDown(params.service);
       throw staysDown(why);
     },
   };

@@ -3,9 +3,10 @@ import { checksumOf } from '../../host/file-hash.ts';
 import type { StartOptions } from '../../runtime/contract/runtime-adapter.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
+import { servicesInMemory } from '../../testing/fake/service-in-memory.ts';
 import type { ActionParams } from '../executor/action.ts';
 import { DEFAULT_BUDGETS } from '../record/upgrade-request.ts';
-import { startNode } from './stop-and-start.ts';
+import { startNode, stopNode } from './stop-and-start.ts';
 
 const OLD = checksumOf('old binary');
 const NEW = checksumOf('new binary');
@@ -16,8 +17,11 @@ function oldRuns(changes: Partial<ActionParams> = {}): { host: FakeHost; params:
   host.wanted = true;
   host.spawn();
   host.installed = NEW;
+  const runtime = new FakeRuntime(host);
   const params: ActionParams = {
-    runtime: new FakeRuntime(host),
+    runtime,
+    service: servicesInMemory()(runtime),
+    purpose: 'upgrade',
     artifact: { name: 'node', url: '', checksum: NEW, member: null },
     configFiles: [],
     driftPolicy: 'fail',
@@ -70,7 +74,7 @@ it('passes on the start settings, including tolerated restarts', async () => {
     given.push(options);
     return start(options);
   };
-  await params.runtime.stop(params.signal);
+  await stopNode.execute(params);
   await startNode.execute(params);
   expect(given).toMatchObject([{ stableMs: 7, toleratedRestarts: 3 }]);
 });
@@ -90,14 +94,14 @@ describe('a node that exits right after its stable time', () => {
 
   it('is watched again if its chain tolerates restarts (double_sign_check_height)', async () => {
     const { params, starts } = endsAfterItsStart(2, 5);
-    await params.runtime.stop(params.signal);
+    await stopNode.execute(params);
     await startNode.execute(params);
     expect(starts()).toBe(3);
   });
 
   it('has failed where none is tolerated, and is not taken for another artifact', async () => {
     const { params } = endsAfterItsStart(1, 0);
-    await params.runtime.stop(params.signal);
+    await stopNode.execute(params);
     await expect(startNode.execute(params)).rejects.toMatchObject({ code: 'start_failed' });
   });
 });

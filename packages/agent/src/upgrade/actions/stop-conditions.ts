@@ -2,6 +2,7 @@ import { stopOverdueNote } from '@hoodcloud/domain/attempt/stop-timeout';
 import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import { requireFreeSpace } from '../../host/free-space.ts';
 import { HostError } from '../../host/host-error.ts';
+import { requireRestartable, stopService } from '../../lifecycle/stop-service.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
 import { knownArtifact } from './wanted-checksum.ts';
@@ -17,6 +18,7 @@ export async function requireStopConditions(params: ActionParams): Promise<void>
     await Promise.all([
       purpose === 'fork' && runtime.requireOnlyInstance ? runtime.requireOnlyInstance() : runtime.requireReady(),
       requireMigrationSpace(params),
+      requireRestartable(params.service, params.ifDown, budgets.stableMs),
     ]);
   });
 }
@@ -117,10 +119,9 @@ export async function waitOutStop({ runtime, onProgress }: ActionParams): Promis
  * Stops the node again before files are changed after a crash, because someone may have started it in the meantime.
  * Without a crash, `stop_node` has just stopped it.
  */
-export async function ensureStopped({ runtime, inDoubt, signal }: ActionParams): Promise<void> {
+export async function ensureStopped({ runtime, service, inDoubt, signal }: ActionParams): Promise<void> {
   if (!inDoubt) return;
   const { state, held } = await runtime.status();
   if (state === 'stopped' && held) return;
-  await runtime.hold();
-  await runtime.stop(signal);
+  await stopService(service, { purpose: 'undo', signal });
 }

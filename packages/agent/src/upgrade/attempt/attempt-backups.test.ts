@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
+import { servicesInMemory } from '../../testing/fake/service-in-memory.ts';
 import { newRecord } from '../record/attempt-record.ts';
 import { AttemptStore } from '../record/attempt-store.ts';
 import { forgetOld } from './attempt-backups.ts';
@@ -15,7 +16,7 @@ it('prunes only its own backups in a directory that it shares with another compo
   const dataDir = await mkdtemp(join(tmpdir(), 'hoodcloud-backups-'));
   onTestFinished(() => rm(dataDir, { recursive: true }));
   const store = await AttemptStore.open(dataDir, () => undefined);
-  const before = await findBeforeState(new FakeRuntime(new FakeHost('sha256:old')), 0);
+  const before = await findBeforeState(servicesInMemory()(new FakeRuntime(new FakeHost('sha256:old'))), 0);
   const attempts = ['validator-1', 'beacon-1', 'beacon-2', 'beacon-3', 'validator-2', 'beacon-4'];
   for (const [createdAtMs, attemptId] of attempts.entries()) {
     const record = newRecord({ attemptId, binaryName: attemptId.split('-')[0], payload: {}, createdAtMs }, before);

@@ -1,5 +1,6 @@
 import { fromJson, toJson } from '@bufbuild/protobuf';
 import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { OperationOutcome } from '@hoodcloud/domain/state/agent-operation';
 import { confirmationRunsSteps } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
@@ -18,7 +19,8 @@ import {
   undoneLocally,
   unknownAttempt,
 } from '../record/attempt-record.ts';
-import { resultOf } from '../record/attempt-result.ts';
+import { resultOf, wasStarted } from '../record/attempt-result.ts';
+import { serviceOf } from '../record/service-of.ts';
 import {
   type AttemptCommand,
   type PreparedSteps,
@@ -28,7 +30,6 @@ import {
 import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
-import { keptDownBy } from './kept-down.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
 
@@ -83,7 +84,7 @@ export class AttemptOperations {
     const wanted = record.progress.installedChecksum;
     const { installedChecksum, runningChecksum } = await component.runtime.status();
     if (installedChecksum !== wanted) return false;
-    if (record.before.wantedRunning && runningChecksum !== wanted) return false;
+    if (wasStarted(record) && runningChecksum !== wanted) return false;
     const written = request.configFiles
       .filter(({ restoreAttemptId }) => restoreAttemptId === null)
       .map((file) => isConfigInPlace(component.runtime, file));
@@ -104,7 +105,7 @@ export class AttemptOperations {
     const record =
       found ??
       (await rebuildLostRecord(component, request.attemptId, payload, now)) ??
-      (await withCosmovisorFork(await this.#begin(order), order));
+      (await withCosmovisorFork(await beginAttempt(order, this.#environment), order));
     if (record.operations.COMPENSATE !== undefined) {
       throw new AgentError('attempt_undone', `attempt ${record.attemptId} was rolled back: upgrade with a new attempt`);
     }
@@ -115,19 +116,9 @@ export class AttemptOperations {
     return this.#run(record, order);
   }
 
-  /** The next release starts a node that an undo kept down, unless its operator had stopped it before. */
-  async #begin(order: AttemptCommand): Promise<AttemptRecord> {
-    const { store, now } = this.#environment;
-    const record = await beginAttempt(order, now());
-    if (record.before.wantedRunning) return record;
-    return (await keptDownBy(store, record.binaryName))?.progress.staysDown
-      ? { ...record, before: { ...record.before, wantedRunning: true, crashed: true } }
-      : record;
-  }
-
   async #upgradePrepared(order: AttemptCommand, prepared: PreparedSteps): Promise<CommandResult> {
     const { commandId, deadlineAtMs, component } = order;
-    const record = { ...(await this.#begin(order)), ...prepared };
+    const record = { ...(await beginAttempt(order, this.#environment)), ...prepared };
     record.operations.UPGRADE = { commandId, deadlineAtMs, result: null, acknowledged: false };
     await this.#environment.store.save(record);
     await unmarkPrepared(component, record.attemptId);
@@ -195,7 +186,7 @@ export class AttemptOperations {
     }
     const upgrade = recordedRequest(record);
     // A node that was left stopped has had no health check, so its `after_health` hooks do not run.
-    if (record.before.wantedRunning && confirmationRunsSteps(upgrade.hooks)) {
+    if (wasStarted(record) && confirmationRunsSteps(upgrade.hooks)) {
       const reported = await this.#runStepsOfConfirmation(record, order);
       if (reported !== null) return reported;
     }
@@ -260,6 +251,8 @@ export class AttemptOperations {
     const paths = request.configFiles.map(({ path }) => path);
     const reported = { commandId, operation: request.operation, outcome };
     const result = await resultOf(reported, record, component.runtime, paths, now());
+    const stoppedBecause = whyDown(await serviceOf(this.#environment, component).stored()) ?? '';
+    Object.assign(result, { leftStopped: stoppedBecause !== '', stoppedBecause });
     if (outcome === 'completed') {
       const attempt = { configFiles: request.configFiles, backupDir: backupDirOf(component, record.attemptId) };
       Object.assign(result, await writtenConfigs(store, attempt, result.configChecksums));

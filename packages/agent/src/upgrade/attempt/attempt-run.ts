@@ -22,6 +22,7 @@ import type { Execution, ExecutionOutcome, ExecutionParams, ExecutionProgress } 
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
 import { listBackups } from '../record/backup-retention.ts';
+import { type ServiceEnvironment, serviceOf } from '../record/service-of.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { Draining, type Rotation } from './draining.ts';
 import { inRollback, runErrorSteps } from './rollback-hooks.ts';
@@ -33,11 +34,9 @@ const KEPT_LOG_LINES = 200;
 const REPORTED_LOG_LINES = 20;
 const REPORTED_LINE_CHARACTERS = 2_000;
 
-export interface RunEnvironment {
-  readonly store: AttemptStore;
+export interface RunEnvironment extends ServiceEnvironment {
   readonly log: Logger;
   readonly faultPoint: FaultPoint;
-  readonly now: () => number;
   /** Absent where the agent upgrades itself, which stops no node. */
   readonly rotation?: Rotation | undefined;
 }
@@ -119,17 +118,20 @@ export async function adapterOfActions(
 
 /** Builds the actions' input from the command, the host's records and the service's earlier state. */
 export async function paramsOfAttempt(
-  { store }: RunEnvironment,
+  environment: RunEnvironment,
   component: Component,
   record: AttemptRecord,
   request: UpgradeRequest,
 ): Promise<ExecutionParams> {
+  const { store } = environment;
   const backupDir = backupDirOf(component, record.attemptId);
   const backups = await listBackups(backupRoot(backupHomeOf(component)));
   const putBack = await restoredLocally(store, record);
   const dataDir = component.runtime.isDataRemote ? null : component.dataDir;
   return {
     runtime: component.runtime,
+    service: serviceOf(environment, component),
+    ifDown: record.undoes === undefined ? request.ifDown : 'named', // a local rollback shows the start in its preview
     probes: component.probes,
     hostDifferences: component.hostDifferences,
     takesCheckpoint: dependsOnDataDir(request.checkpoint),

@@ -1,13 +1,16 @@
 import { fromJson } from '@bufbuild/protobuf';
 import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { shouldRun } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../../errors/agent-error.ts';
-import { ageMs } from '../../host/process-table.ts';
+import { isCrashing } from '../../lifecycle/crash-loop.ts';
+import type { ManagedService } from '../../lifecycle/managed-service.ts';
 import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
-import { isMeantToRun, type RuntimeAdapter, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
 import { undoableActions } from '../actions/action-list.ts';
 import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import type { BeforeState, Component } from '../executor/action.ts';
 import { type AttemptRecord, goBackFromHere, newRecord } from '../record/attempt-record.ts';
+import { type ServiceEnvironment, serviceOf } from '../record/service-of.ts';
 import { type AttemptCommand, readPayload } from '../record/upgrade-request.ts';
 import { backupDirOf } from './attempt-run.ts';
 
@@ -16,47 +19,41 @@ import { backupDirOf } from './attempt-run.ts';
  * @throws AgentError `host_unsettled` while an earlier attempt holds the service down
  */
 export async function beginAttempt(
-  { request, component, payload, undoes, ...order }: Omit<AttemptCommand, 'commandId' | 'deadlineAtMs'>,
-  now: number,
+  { request, component, payload, undoes }: Omit<AttemptCommand, 'commandId' | 'deadlineAtMs'>,
+  environment: ServiceEnvironment,
 ): Promise<AttemptRecord> {
-  const before = await findBeforeState(component.runtime, request.budgets.stableMs);
-  const attempt = { attemptId: request.attemptId, binaryName: request.binaryName, payload, createdAtMs: now };
-  const wantedRunning = before.wantedRunning || order.wantedRunning === true;
-  return { ...newRecord(attempt, { ...before, wantedRunning }), ...(undoes !== undefined && { undoes }) };
+  const before = await findBeforeState(serviceOf(environment, component), request.budgets.stableMs);
+  const attempt = {
+    attemptId: request.attemptId,
+    binaryName: request.binaryName,
+    payload,
+    createdAtMs: environment.now(),
+  };
+  return { ...newRecord(attempt, before), ...(undoes !== undefined && { undoes }) };
 }
 
 /**
- * The service's state before the upgrade, used for the undo and to decide whether to start it.
+ * The service's state before the upgrade, for the undo.
  * @throws AgentError `host_unsettled`
  */
-export async function findBeforeState(runtime: RuntimeAdapter, stableMs: number): Promise<BeforeState> {
-  const status = await runtime.status();
-  if (status.held) {
+export async function findBeforeState(service: ManagedService, stableMs: number): Promise<BeforeState> {
+  const { intent, status } = await service.peek();
+  if (status.held && !intent.isFenced) {
     throw new AgentError(
       'host_unsettled',
-      `${runtime.serviceName()} is still held down by an earlier attempt that could not be undone: fix it, start it, then try again`,
+      `${service.parts.runtime.serviceName()} is still held down by an earlier attempt that could not be undone: fix it, start it, then try again`,
     );
   }
   const { mainPid, mainPidStartedAt, installedChecksum, runningChecksum } = status;
-  const crashed = await isCrashing(status, stableMs);
+  const crashed = intent.state === 'restart' || (await isCrashing(status, stableMs));
   return {
-    wantedRunning: isMeantToRun(status),
+    wantedRunning: shouldRun(intent),
     crashed,
     mainPid,
     mainPidStartedAt,
     installedChecksum,
     runningChecksum,
   };
-}
-
-/** A node in a crash loop is found running now and then, but never for its stable time. */
-async function isCrashing(status: RuntimeStatus, stableMs: number): Promise<boolean> {
-  const { crashed, state, restarts, nodeProcess, mainPid: pid, mainPidStartedAt: startedAt } = status;
-  if (crashed || state === 'waiting_restart') return true;
-  if (restarts === 0 || !status.wantedRunning) return false;
-  if (nodeProcess === null || pid === null || startedAt === null) return true;
-  if (status.startedAtMs !== undefined) return Date.now() - status.startedAtMs < stableMs;
-  return (await ageMs(nodeProcess ?? { pid, startedAt })) < stableMs;
 }
 
 /**

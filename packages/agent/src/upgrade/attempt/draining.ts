@@ -81,7 +81,7 @@ export class Draining {
    * @throws AgentError `hook_failed`
    */
   async putBack(): Promise<void> {
-    if (!this.#execution.params.before.wantedRunning) return;
+    if (!(await this.#execution.params.service.shouldRun())) return;
     for (const hook of this.#hooksAt('after_health')) {
       await this.#beforePutBack(hook);
       await this.#run(hook);
@@ -126,7 +126,7 @@ export class Draining {
     const whenCaughtUp =
       (run: UpgradeAction['execute']): UpgradeAction['execute'] =>
       async (params) => {
-        if (!params.before.wantedRunning) return;
+        if (!(await params.service.shouldRun())) return;
         await this.#beforePutBack(hook);
         await withinBudget(action.name, action.timeoutMs(params), (signal) => run({ ...params, signal }));
       };

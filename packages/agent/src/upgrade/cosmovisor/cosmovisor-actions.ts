@@ -81,9 +81,7 @@ const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
     },
   }),
   // Starting a service that runs only watches it.
-  start_node: (action) => ({
-    isAlreadyDone: async (params) => !params.before.wantedRunning && action.isAlreadyDone(params),
-  }),
+  start_node: () => ({ isAlreadyDone: never }),
 };
 
 /** The actions of an upgrade for a plan under Cosmovisor: the same steps, of which Cosmovisor does what it can. */

@@ -3,6 +3,9 @@ import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import type { ManagedService } from '../../lifecycle/managed-service.ts';
+import type { IfDown } from '../../lifecycle/stop-service.ts';
+import type { StartBudgets } from '../../lifecycle/watch-node.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter, RuntimeStatus, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { NodeMove } from '../../state/node-move.ts';
@@ -75,6 +78,8 @@ export interface Findings {
 /** An action's input. Earlier state comes from the attempt's record or the host, never from memory. */
 export interface ActionParams {
   readonly runtime: RuntimeAdapter;
+  readonly service: ManagedService;
+  readonly ifDown: IfDown;
   readonly artifact: WantedArtifact;
   readonly configFiles: readonly ConfigFileToWrite[];
   readonly driftPolicy: 'fail' | 'overwrite';
@@ -143,7 +148,7 @@ export interface ConfigFileToWrite {
 }
 
 /** Times in milliseconds. Defaults are the specification's. */
-export interface ActionBudgets {
+export interface ActionBudgets extends StartBudgets {
   readonly backupMs: number;
   readonly acquireMs: number;
   readonly verifyMs: number;
@@ -151,14 +156,11 @@ export interface ActionBudgets {
   readonly installMs: number;
   readonly configsMs: number;
   readonly reloadMs: number;
-  readonly startMs: number;
-  readonly stableMs: number;
-  /** The restarts allowed before a start fails, also in an undo. */
-  readonly toleratedRestarts: number;
 }
 
 export interface BeforeState
   extends Pick<RuntimeStatus, 'mainPid' | 'mainPidStartedAt' | 'installedChecksum' | 'runningChecksum'> {
+  /** The run intent as the attempt began. No start depends on it, except under an earlier agent that takes over. */
   readonly wantedRunning: boolean;
   /**
    * It had crashed or was crash-looping, so an undo cannot be expected to get it running. Absent in records of 0.1.0.

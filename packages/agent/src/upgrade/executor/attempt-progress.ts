@@ -16,10 +16,6 @@ export interface AttemptProgress {
   whyNoCheckpoint?: string;
   /** The agent, not Cosmovisor, has switched to the fork's release. */
   switchedForCosmovisor?: boolean;
-  /** The undo left the node stopped on the new release, because the old one would damage its data. */
-  staysDown?: boolean;
-  /** The node was seen running after the undo had failed, so a later stop is its operator's. */
-  hasRunSince?: boolean;
   /** An operator has decided that the undo starts the old release on the data as it is. */
   keepsData?: boolean;
 }

@@ -5,6 +5,7 @@ import { checksumOf } from '../../host/file-hash.ts';
 import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 import { type FakeBehaviour, FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
+import { servicesInMemory } from '../../testing/fake/service-in-memory.ts';
 import { UPGRADE_ACTIONS } from '../actions/action-list.ts';
 import { DEFAULT_BUDGETS } from '../record/upgrade-request.ts';
 import type { ActionBudgets } from './action.ts';
@@ -37,17 +38,16 @@ function scene({ wantedRunning = true, newBehaviour = 'runs', budgets = {} }: Sc
   let fault: { point: string; reached: () => void } | null = null;
   let failing: string | null = null;
 
+  const serviceOn = servicesInMemory();
   /** A new agent process on the same host: all that it knows is the record on the disk. */
   const run = (overrides: Partial<Execution> = {}) => {
     const progress = structuredClone(disk.record);
+    const runtime = new FakeRuntime(host, (call) => {
+      if (call === failing) throw new AgentError('made_to_fail', `${call} was made to fail`);
+    });
     return execute({
       actions: UPGRADE_ACTIONS,
-      params: {
-        ...attempt,
-        runtime: new FakeRuntime(host, (call) => {
-          if (call === failing) throw new AgentError('made_to_fail', `${call} was made to fail`);
-        }),
-      },
+      params: { ...attempt, runtime, service: serviceOn(runtime) },
       progress,
       save: async () => {
         disk.record = structuredClone(progress);
@@ -241,7 +241,9 @@ it('finishes its undo after an outage of the runtime that began just before the 
   const faultPoint = async (point: string): Promise<void> => {
     if (point === 'after:verify_artifact') unanswered = 2;
   };
-  expect(await run({ params: { ...attempt, runtime }, faultPoint })).toBe('rolled_back');
+  expect(await run({ params: { ...attempt, runtime, service: servicesInMemory()(runtime) }, faultPoint })).toBe(
+    'rolled_back',
+  );
   expect(disk.record.failure).toMatchObject({ action: 'stop_node', code: 'engine_unreachable' });
   expect(host.snapshot()).toBe(before);
 });
@@ -277,7 +279,7 @@ it('says failed_rollback and starts nothing when an undo fails', async () => {
   const runtime = new FakeRuntime(host, (call) => {
     if (call.startsWith('restoreConfig')) throw new AgentError('backup_corrupt', 'the copy is gone');
   });
-  const outcome = await run({ params: { ...attempt, runtime } });
+  const outcome = await run({ params: { ...attempt, runtime, service: servicesInMemory()(runtime) } });
   expect(outcome).toBe('failed_rollback');
   expect(host.process).toBeNull();
   expect(host.held).toBe(true);

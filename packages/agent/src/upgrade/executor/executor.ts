@@ -158,7 +158,6 @@ async function run(
 async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   const { progress, reserve } = execution;
   delete progress.waitsForDisk;
-  delete progress.hasRunSince;
   let isFirst = true;
   for (const action of inUndoOrder(execution.undo ?? execution.actions)) {
     const found = entryOf(execution, action)?.state;

@@ -29,7 +29,7 @@ const exit = (kind: NodeExit['kind'], more: Partial<NodeExit> = {}) => ({
 const plan = (more: Partial<SeenPlan> = {}) => ({
   plan: { path: '/plan', name: 'V19', height: 500, writtenAtMs: 0, isNew: true, isLastWrite: false, ...more },
 });
-const logged = (height: number, planName = '') => ({ haltMessage: { height, planName, exitsCleanly: false } });
+const logged = (height: number, planName = '') => ({ haltMessage: { height, planName } });
 const verdictOf = (order: Activation, seen: Partial<NodeSight>, nowMs = 0) =>
   evaluateActivation(order, { ...nothing, ...seen }, nowMs);
 

@@ -12,8 +12,6 @@ export interface HaltMessage {
   readonly height: number;
   /** Empty for a halt height. */
   readonly planName: string;
-  /** The node then exits with status 0, so its service looks as if somebody had stopped it. */
-  readonly exitsCleanly: boolean;
 }
 
 /** The quotes are escaped when the message is the value of a log field. */
@@ -64,8 +62,7 @@ export async function readHaltMessage(runtime: Pick<RuntimeAdapter, 'logTail'>):
 
 function parseLine(line: string): HaltMessage | null {
   const plan = UPGRADE_NEEDED.exec(line);
-  if (plan !== null) return { height: Number(plan[2]), planName: plan[1] ?? '', exitsCleanly: false };
-  const exitsCleanly = HALT_AND_EXIT.test(line);
-  const halt = (exitsCleanly ? HEIGHT_FIELD : HALT_ERROR).exec(line);
-  return halt && { height: Number(halt[1]), planName: '', exitsCleanly };
+  if (plan !== null) return { height: Number(plan[2]), planName: plan[1] ?? '' };
+  const halt = (HALT_AND_EXIT.test(line) ? HEIGHT_FIELD : HALT_ERROR).exec(line);
+  return halt && { height: Number(halt[1]), planName: '' };
 }

@@ -18,19 +18,14 @@ afterEach(() => rm(home, { recursive: true, force: true }));
 
 describe('the halt message', () => {
   test.each([
-    ['\x1b[31mERR\x1b[0m \x1b[1mUPGRADE "V2-Lambda" NEEDED at height: 20: \x1b[0m', 20, 'V2-Lambda', false],
-    [
-      '{"err":"UPGRADE \\"v2 final\\" NEEDED at height: 20: {}","message":"CONSENSUS FAILURE!!!"}',
-      20,
-      'v2 final',
-      false,
-    ],
-    ['Error: error during handshake: error on replay: halt per configuration height 3 time 0', 3, '', false],
-    ['INF halting node per configuration \x1b[36mheight=\x1b[0m77 time=0', 77, '', true],
-    ['{"level":"info","height":77,"time":0,"message":"halting node per configuration"}', 77, '', true],
-  ])('is found in %j', (line, height, planName, exitsCleanly) => {
+    ['\x1b[31mERR\x1b[0m \x1b[1mUPGRADE "V2-Lambda" NEEDED at height: 20: \x1b[0m', 20, 'V2-Lambda'],
+    ['{"err":"UPGRADE \\"v2 final\\" NEEDED at height: 20: {}","message":"CONSENSUS FAILURE!!!"}', 20, 'v2 final'],
+    ['Error: error during handshake: error on replay: halt per configuration height 3 time 0', 3, ''],
+    ['INF halting node per configuration \x1b[36mheight=\x1b[0m77 time=0', 77, ''],
+    ['{"level":"info","height":77,"time":0,"message":"halting node per configuration"}', 77, ''],
+  ])('is found in %j', (line, height, planName) => {
     const log = ['halt per configuration height 1 time 0', line, 'INF dialing peer height=9'];
-    expect(findHaltMessage(log)).toEqual({ height, planName, exitsCleanly });
+    expect(findHaltMessage(log)).toEqual({ height, planName });
   });
 
   test('is not a consensus failure of another cause, nor a halt time', () => {

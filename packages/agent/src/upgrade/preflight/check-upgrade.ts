@@ -42,7 +42,7 @@ export async function checkUpgrade(
   await collect(async () => {
     const request = readPayload(upgrade);
     const command = { request, component, payload: toJson(UpgradePayloadSchema, upgrade) };
-    const begun = await beginAttempt(command, environment.now());
+    const begun = await beginAttempt(command, environment);
     const cosmovisor = await cosmovisorOf(component.runtime);
     // Surveying would create Cosmovisor's directory for releases. Without it no release can be in the way.
     const isBare = cosmovisor !== null && request.planName !== null && !(await isFolder(cosmovisor.layout.upgrades));

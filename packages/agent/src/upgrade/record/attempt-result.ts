@@ -1,4 +1,4 @@
-import { create } from '@bufbuild/protobuf';
+import { create, fromJson } from '@bufbuild/protobuf';
 import {
   type Command,
   type CommandResult,
@@ -59,6 +59,11 @@ export async function resultOf(
     downtimeMs: await downtimeMs(record, status, now),
     ...(status !== null && { restarts: asUint32(status.restarts) }),
   });
+}
+
+/** Whether a completed upgrade has started its node. */
+export function wasStarted({ operations }: AttemptRecord): boolean {
+  return !fromJson(CommandResultSchema, operations.UPGRADE?.result ?? {}).leftStopped;
 }
 
 /** The result of a refused command, which changed nothing. */

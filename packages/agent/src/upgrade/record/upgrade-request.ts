@@ -9,6 +9,7 @@ import {
   Operation,
   type UpgradePayload,
   UpgradePayloadSchema,
+  IfDown as WireIfDown,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { MAX_CONFIG_BYTES, MAX_CONFIG_FILES } from '@hoodcloud/contracts/wire/message-limits';
 import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
@@ -20,6 +21,7 @@ import {
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import type { VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { checksumOf } from '../../host/file-hash.ts';
+import type { IfDown } from '../../lifecycle/stop-service.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import type { ActionBudgets, Component, ConfigFileToWrite } from '../executor/action.ts';
@@ -64,6 +66,7 @@ export interface UpgradeRequest {
   /** The upgrade plan of the chain that this upgrade is for; null when it is for none. */
   readonly planName: string | null;
   readonly purpose: Purpose;
+  readonly ifDown: IfDown;
   /** Null: the chain data is neither saved nor restored. */
   readonly checkpoint: RequestedCheckpoint | null;
   /** How the health check will read the component; null for a rollback. */
@@ -139,6 +142,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     hooks: readHooks(payload.hooks),
     planName: payload.fork?.planName || payload.activation?.planName || null,
     purpose: purposeOf(payload),
+    ifDown: ifDownOf(payload),
     preset: payload.preset,
     healthProbes: payload.healthProbes ?? null,
   };
@@ -147,6 +151,12 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
 function purposeOf({ fork, activation, undoesAttemptId }: UpgradePayload): Purpose {
   if (undoesAttemptId !== '') return 'rollback';
   return fork === undefined && activation === undefined ? 'upgrade' : 'fork';
+}
+
+/** An armed upgrade runs only once its node has been seen to halt. */
+function ifDownOf({ ifDown, activation }: UpgradePayload): IfDown {
+  if (activation !== undefined || ifDown === WireIfDown.HALTED) return 'halted';
+  return ifDown === WireIfDown.NAMED ? 'named' : 'refuse';
 }
 
 function readConfigFiles({ configFiles, refuseFirstWrite }: UpgradePayload): RequestedConfigFile[] {
@@ -224,8 +234,6 @@ export interface AttemptCommand {
   readonly component: Component;
   /** For a manual rollback: the attempt that it rolls back. */
   readonly undoes?: string;
-  /** Whether the node was meant to run before it stopped by itself for this upgrade. */
-  readonly wantedRunning?: boolean;
   /** What staging found under Cosmovisor, which may have switched since. */
   readonly stagedFork?: CosmovisorFork | null;
   readonly prepared?: PreparedSteps | null;

@@ -7,7 +7,6 @@ import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
 import { pause, untilTick } from '../../host/timers.ts';
 import { PLAN_DIRECTORIES, PLAN_FILE } from '../../runtime/service/plan-file.ts';
-import { isStoppedByHand } from '../attempt/kept-down.ts';
 import type { Component } from '../executor/action.ts';
 import { type Activation, evaluateActivation, type NodeSight } from '../fork/activation-trigger.ts';
 import { NodeObserver } from '../fork/node-observer.ts';
@@ -55,7 +54,6 @@ const NEAR_MS = 100;
 const NEAR_BLOCKS = 30;
 
 export interface ActivationWatchParts {
-  readonly stateDir: string;
   readonly orders: StagedCommands;
   readonly components: readonly Component[];
   /** Performs the staged upgrade, unless it was canceled in the meantime. */
@@ -132,8 +130,7 @@ export class ActivationWatch {
 
   /** @returns the milliseconds until the next poll */
   async #look(component: Component, signal: AbortSignal): Promise<number> {
-    const { stateDir, orders, reportOtherPlan, now, log } = this.#parts;
-    const staysStopped = await isStoppedByHand(stateDir, component);
+    const { orders, reportOtherPlan, now, log } = this.#parts;
     const order = await orders.of(component.binaryName);
     const activation = order && activationOf(order);
     if (order && hasExpired(order, now())) await this.#parts.expirePrefetch(component.binaryName);
@@ -158,9 +155,7 @@ export class ActivationWatch {
       this.#prepare(component, delayMs === NEAR_MS ? order : null);
       return delayMs;
     }
-    // The operator may have moved the validator elsewhere since its halt.
-    const wantedRunning = !staysStopped && (order.wantedRunning || seen.haltMessage?.exitsCleanly === true);
-    await this.#swap({ ...order, wantedRunning }, verdict.why, memory);
+    await this.#swap(order, verdict.why, memory);
     return FAR_MS;
   }
 

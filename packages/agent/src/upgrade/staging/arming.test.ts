@@ -1,8 +1,6 @@
 import { Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { expect, it, onTestFinished } from 'vitest';
 import { ConfigAgent } from '../../testing/upgrade/config-agent.ts';
-import { noteStoppedByHand } from '../attempt/kept-down.ts';
-import { StagedCommands } from './staged-commands.ts';
 
 const activation = { height: 500n, planName: 'v2' };
 
@@ -12,7 +10,7 @@ it.for([
   ['stopped with stop-node', false],
 ] as const)(
   'a node that a failed fork left down, and that was %s, is started by the fix: %s',
-  async ([since, starts], { signal }) => {
+  async ([since, starts]) => {
     const agent = await ConfigAgent.create({});
     onTestFinished(() => agent.dispose());
     const { host } = agent;
@@ -22,13 +20,15 @@ it.for([
     if (since === 'started and stopped') {
       host.wanted = true;
       host.spawn();
-      await agent.watchKeptDown(signal);
+      await agent.watch();
     }
     host.wanted = false;
     host.process = null;
-    if (since === 'stopped with stop-node') await noteStoppedByHand(agent.stateDir, 'node');
-    await agent.send(Operation.STAGE, { attemptId: 'fixed', activation });
-    expect(await (await StagedCommands.open(agent.stateDir)).of('node')).toMatchObject({ wantedRunning: starts });
+    if (since === 'stopped with stop-node') await agent.service().set('stopped');
+    expect(await agent.send(Operation.UPGRADE, { attemptId: 'fixed', activation })).toMatchObject({
+      leftStopped: !starts,
+    });
+    expect(host.process !== null).toBe(starts);
   },
 );
 

@@ -97,7 +97,7 @@ export class PreparedSwaps {
   async #runSteps(command: AttemptCommand): Promise<Preparation['done']> {
     const { store, faultPoint, now, log } = this.#environment;
     const { component, request } = command;
-    const record = await beginAttempt(command, now());
+    const record = await beginAttempt(command, this.#environment);
     const params = {
       ...(await paramsOfAttempt(this.#environment, component, record, request)),
       purpose: request.purpose,

@@ -28,11 +28,11 @@ export interface Restart extends KeyChange {
 
 /** @throws AgentError `host_unsettled` */
 export async function beginRestart(
-  { now }: RunEnvironment,
+  environment: RunEnvironment,
   { component, payload, request }: Pick<AttemptCommand, 'component' | 'payload' | 'request'>,
   change: KeyChange,
 ): Promise<Restart> {
-  const record = await beginAttempt({ component, payload, request }, now());
+  const record = await beginAttempt({ component, payload, request }, environment);
   record.progress.installedChecksum = record.before.installedChecksum;
   return { ...change, record };
 }
@@ -59,7 +59,11 @@ export async function runRestart(
   const execution: Execution = {
     ...UNRECORDED,
     actions: isUp ? [...first, editAction(restart), stopNode, startNode] : [editAction(restart)],
-    params: { ...(await paramsOfAttempt(environment, component, record, request)), purpose: 'halt_height' },
+    params: {
+      ...(await paramsOfAttempt(environment, component, record, request)),
+      purpose: 'halt_height',
+      ifDown: 'refuse',
+    },
     progress: record.progress,
     save,
     onSaveFailed: (error) => environment.log.error({ err: error }, 'the progress of a restart could not be written'),

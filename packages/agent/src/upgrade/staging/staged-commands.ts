@@ -20,8 +20,6 @@ export interface StagedCommand {
   readonly installedChecksum: string;
   /** The start of what the binary printed in its trial run. Under Cosmovisor, a renewal does not run it again. */
   readonly trialOutput?: string;
-  /** Whether the node was running when it was staged. If so, it is started again after it stops at the height. */
-  readonly wantedRunning: boolean;
   /** An earlier attempt has swapped the node for the same fork. */
   readonly swappedBefore?: boolean;
   /** Of an upgrade for a plan on a node under Cosmovisor. */

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -18,11 +17,13 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
 import { readProcess } from '../../host/process-table.ts';
+import { followService } from '../../lifecycle/keep-down.ts';
+import { stopService } from '../../lifecycle/stop-service.ts';
 import { ComponentProbes, type ProbeConfig } from '../../probes/component-probes.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
-import { noteStoppedByHand } from '../attempt/kept-down.ts';
 import { AttemptStore } from '../record/attempt-store.ts';
+import { serviceOf } from '../record/service-of.ts';
 import { UpgradeHandler } from '../upgrade-handler.ts';
 import { ActivationWatch } from './activation-watch.ts';
 import { StagedCommands } from './staged-commands.ts';
@@ -215,6 +216,7 @@ test('an armed node that stopped by itself runs again after the swap, though it 
   const { handle, watch } = await agent();
   await handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
   host.process = null; // a clean exit, which the service manager does not bring back
+  host.shows = { exited: true };
   host.wanted = false;
   await writePlan('v19');
   await watching(watch, () => results.length === 2);
@@ -339,17 +341,19 @@ test.for([
   ['before it ran again', true],
   ['after its halt', false],
 ] as const)('a halted node on which stop-node was used %s is started by its swap: %s', async ([when, starts]) => {
+  const store = AttemptStore.look(folder, () => undefined);
+  const service = serviceOf({ store, now: Date.now }, { binaryName: 'node', runtime: new FakeRuntime(host) });
   if (when === 'before it ran again') {
-    await noteStoppedByHand(folder, 'node');
-    const note = join(folder, 'stopped', 'node.json');
-    await watching((await agent()).watch, () => readFileSync(note, 'utf8').includes('hasRunSince'));
+    await service.set('stopped');
+    await followService(service);
   }
   const { handle, watch } = await agent();
   await handle(command(Operation.STAGE, ATTEMPT, '', PLANNED));
   await writePlan('v19');
   host.wanted = false;
   host.process = null;
-  if (when === 'after its halt') await noteStoppedByHand(folder, 'node');
+  host.shows = { exited: true };
+  if (when === 'after its halt') await stopService(service, { purpose: 'by_hand', signal: AbortSignal.timeout(1_000) });
   await watching(watch, () => last()?.operation === Operation.UPGRADE);
   expect(last()).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: !starts });
   expect(host.process !== null).toBe(starts);

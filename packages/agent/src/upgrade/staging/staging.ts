@@ -17,7 +17,6 @@ import { givingWay, PREFETCH_ACTIONS, STAGE_ACTIONS } from '../actions/action-li
 import { removePrepared } from '../attempt/attempt-backups.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
-import { keptDownBy } from '../attempt/kept-down.ts';
 import { artifactFor, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { Component, UpgradeAction } from '../executor/action.ts';
 import { type ExecutionProgress, execute, UNRECORDED } from '../executor/executor.ts';
@@ -35,7 +34,7 @@ const PREFETCH_KEPT_MS = 6 * 3_600_000;
 const LONGEST_TRIAL_OUTPUT = 2_000;
 
 /** A STAGE or UNSTAGE that passed its checks. */
-export type StageCommand = Omit<AttemptCommand, 'undoes' | 'wantedRunning'> & { readonly due?: AbortSignal };
+export type StageCommand = Omit<AttemptCommand, 'undoes'> & { readonly due?: AbortSignal };
 
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
 
@@ -108,7 +107,7 @@ export class Staging {
   ): Promise<CommandResult> {
     const { commandId, request, component, payload } = order;
     const { attemptId, binaryName } = request;
-    const begun = await beginAttempt(order, this.#environment.now());
+    const begun = await beginAttempt(order, this.#environment);
     const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
     // A probe that fails at a renewal must not disarm a fork.
     const atRenewal = renewed && { purpose: request.purpose };
@@ -147,7 +146,7 @@ export class Staging {
       payload,
       installedChecksum,
       trialOutput,
-      ...(await this.#history(record, earlier)),
+      swappedBefore: await this.#wasSwappedBefore(record),
       ...(cosmovisor && { cosmovisor }),
       ...(actions === PREFETCH_ACTIONS && { expiresAtMs: stagedAtMs + PREFETCH_KEPT_MS }),
       stagedAtMs,
@@ -278,21 +277,11 @@ export class Staging {
     return null;
   }
 
-  /** What earlier requests and attempts show about a node that is being staged. */
-  async #history(
-    { binaryName, payload, before, cosmovisor }: AttemptRecord,
-    renewed: StagedCommand | null,
-  ): Promise<Pick<StagedCommand, 'wantedRunning' | 'swappedBefore'>> {
+  async #wasSwappedBefore({ binaryName, payload, cosmovisor }: AttemptRecord): Promise<boolean> {
     const { activation } = fromJson(UpgradePayloadSchema, payload);
     const records = activation ? await this.#environment.store.list() : [];
     const earlier = earlierSwap(records, binaryName, Number(activation?.height));
-    // A failed rollback leaves the service stopped, although nobody wanted that.
-    const leftDown = earlier !== undefined && (await keptDownBy(this.#environment.store, binaryName)) !== null;
-    return {
-      // A renewal may find a node that has exited at the height a moment ago.
-      wantedRunning: before.wantedRunning || leftDown || (renewed?.wantedRunning ?? false),
-      swappedBefore: earlier !== undefined || cosmovisor?.move === null,
-    };
+    return earlier !== undefined || cosmovisor?.move === null;
   }
 
   async #discard(order: StagedCommand, { runtime }: Component): Promise<void> {

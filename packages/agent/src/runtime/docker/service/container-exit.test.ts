@@ -14,7 +14,7 @@ function exited(
   more: { policy?: string; retries?: number; restarts?: number; oom?: boolean } = {},
 ): ContainerView {
   const RestartPolicy = { Name: more.policy ?? 'no', MaximumRetryCount: more.retries ?? 0 };
-  const State = { ExitCode, OOMKilled: more.oom ?? false, Error: '' };
+  const State = { ExitCode, OOMKilled: more.oom ?? false, Error: '', StartedAt: '2026-01-01T00:00:00Z' };
   return containerInspect({ State, RestartCount: more.restarts ?? 0, HostConfig: { RestartPolicy } }) as ContainerView;
 }
 
@@ -49,6 +49,6 @@ it.each(['', '{"run":', '\0\0\0', '7'])('classifies an exit again when its recor
   const path = join(folder, 'exit.json');
   await writeFile(path, damaged);
   const docker = { call: async () => [DIED] } as unknown as DockerApi;
-  expect(await new ExitRecord(docker, path).crashed(exited(137))).toBe(true);
+  expect(await new ExitRecord(docker, path).of(exited(137))).toEqual({ crashed: true, exited: false });
   expect(JSON.parse(await readFile(path, 'utf8'))).toMatchObject({ crashed: true });
 });

@@ -2,6 +2,7 @@ import { constants } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { readJson, writeStateJson } from '../../../host/record-file.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { neverRan } from './container-state.ts';
 import { policyOf } from './restart-policy.ts';
 
 /** A Docker event of a container. */
@@ -38,20 +39,28 @@ export function hasCrashed(view: ContainerView, events: readonly ContainerEvent[
   return true;
 }
 
+/** Whether a container that has not crashed ended without being asked to, as a node does at its halt height. */
+function hasExited(view: ContainerView, events: readonly ContainerEvent[]): boolean {
+  if (events.some(isStopRequest)) return false;
+  if (events.some(({ action }) => action === 'die')) return !wouldRestart(view);
+  return view.State.ExitCode === 0 && !wouldRestart(view);
+}
+
 function isStopRequest({ action, signal }: ContainerEvent): boolean {
   return action === 'stop' || (action === 'kill' && STOP_SIGNALS.includes(signal));
 }
 
-/** Docker would have restarted it after a crash, so one that stays down was stopped. */
+/** Docker would have restarted it after this exit, so one that stays down was stopped. */
 function wouldRestart(view: ContainerView): boolean {
   const { Name, MaximumRetryCount = 0 } = policyOf(view);
+  if (Name === 'on-failure' && view.State.ExitCode === 0) return false;
   if (Name === 'on-failure') return MaximumRetryCount === 0 || view.RestartCount < MaximumRetryCount;
   return Name === 'always' || Name === 'unless-stopped';
 }
 
-interface LastExit {
-  readonly run: string;
+interface Exit {
   readonly crashed: boolean;
+  readonly exited: boolean;
 }
 
 /** Classifies each exit once and stores the result in a file, because Docker soon discards the events. */
@@ -68,17 +77,17 @@ export class ExitRecord {
    * Failing to read the events, or to read or write the file, does not fail the status. The next call tries again.
    * @param view a container that is not running
    */
-  async crashed(view: ContainerView): Promise<boolean> {
-    if (view.State.ExitCode === 0) return false;
-    if (view.State.Error !== '') return hasCrashed(view, []);
+  async of(view: ContainerView): Promise<Exit> {
+    if (view.State.Error !== '' || neverRan(view)) return { crashed: hasCrashed(view, []), exited: false };
     const run = `${view.Id} ${view.State.StartedAt}`;
-    const known = await readJson<Partial<LastExit>>(this.#path).catch(() => null);
-    if (known?.run === run && typeof known.crashed === 'boolean') return known.crashed;
+    const known = await readJson<Partial<Exit & { run: string }>>(this.#path).catch(() => null);
+    if (known?.run === run && typeof known.crashed === 'boolean')
+      return { crashed: known.crashed, exited: known.exited === true };
     const events = await eventsOfRun(this.#engine, view).catch(() => null);
     const crashed = hasCrashed(view, events ?? []);
-    if (events === null) return crashed;
-    await writeStateJson(this.#path, { run, crashed }).catch(() => undefined);
-    return crashed;
+    const exit = { crashed, exited: !crashed && hasExited(view, events ?? []) };
+    if (events !== null) await writeStateJson(this.#path, { run, ...exit }).catch(() => undefined);
+    return exit;
   }
 }
 

@@ -55,13 +55,17 @@ export class ContainerService {
     const installedChecksum = view === null ? null : await checksumOf(view);
     const alive = view !== null && (state === 'running' || state === 'stopping');
     const held = isHeld(record, view);
-    const exited = view !== null && state === 'stopped' && !held && !wasAsked(view, record);
-    const crashed = exited && (await this.#parts.exits.crashed(view));
+    const hasEnded = view !== null && state === 'stopped' && !held && !wasAsked(view, record);
+    const { crashed, exited } = hasEnded ? await this.#parts.exits.of(view) : { crashed: false, exited: false };
+    // While the agent has set the policy, it says nothing about what the operator wants.
+    const hasOwnPolicy = view !== null && record.heldPolicy === null && record.owedPolicy === null;
     const healthCheck = alive ? healthCheckOf(view) : undefined;
     return {
       state,
       wantedRunning: state === 'running' || state === 'waiting_restart' || crashed,
       crashed,
+      exited,
+      ...(hasOwnPolicy && { autostart: isNo(policyOf(view)) ? 'none' : 'enabled' }),
       otherInstances: await this.#parts.instances.duplicates(view),
       ...(healthCheck !== undefined && { healthCheck }),
       held,

@@ -98,6 +98,8 @@ function printed(name: BusValue, value: BusValue): string {
   if (value === INFINITE_USEC && String(name).endsWith('USec')) return 'infinity';
   if (typeof value !== 'object') return String(value);
   if (Buffer.isBuffer(value)) return value.toString('hex');
+  // A list of statuses, and one of signals.
+  if (name === 'RestartPreventExitStatus') return printed('', value[0] ?? '');
   // A job is its id and its object path.
   return name === 'Job' ? String(value[0] || '') : value.join(' ');
 }

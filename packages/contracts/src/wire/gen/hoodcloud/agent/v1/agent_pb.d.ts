@@ -632,6 +632,14 @@ export declare type ConnectResponse = Message<"hoodcloud.agent.v1.ConnectRespons
      */
     value: LogQuery;
     case: "logQuery";
+  } | {
+    /**
+     * Sent only to agents with the capability `start_rules`: when they change, and repeatedly while they have a ban.
+     *
+     * @generated from field: hoodcloud.agent.v1.StartRules start_rules = 40;
+     */
+    value: StartRules;
+    case: "startRules";
   } | { case: undefined; value?: undefined };
 };
 
@@ -752,6 +760,13 @@ export declare type Welcome = Message<"hoodcloud.agent.v1.Welcome"> & {
    * @generated from field: uint32 reconnect_window_ms = 4;
    */
   reconnectWindowMs: number;
+
+  /**
+   * Absent before 0.4.0.
+   *
+   * @generated from field: hoodcloud.agent.v1.StartRules start_rules = 40;
+   */
+  startRules?: StartRules | undefined;
 };
 
 /**
@@ -759,6 +774,61 @@ export declare type Welcome = Message<"hoodcloud.agent.v1.Welcome"> & {
  * Use `create(WelcomeSchema)` to create a new message.
  */
 export declare const WelcomeSchema: GenMessage<Welcome>;
+
+/**
+ * What only the control plane knows about starting a node. The agent stores it, so it also holds during an outage.
+ *
+ * @generated from message hoodcloud.agent.v1.StartRules
+ */
+export declare type StartRules = Message<"hoodcloud.agent.v1.StartRules"> & {
+  /**
+   * @generated from field: bool validator = 1;
+   */
+  validator: boolean;
+
+  /**
+   * @generated from field: repeated hoodcloud.agent.v1.StartBan bans = 2;
+   */
+  bans: StartBan[];
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.StartRules.
+ * Use `create(StartRulesSchema)` to create a new message.
+ */
+export declare const StartRulesSchema: GenMessage<StartRules>;
+
+/**
+ * Another node has loaded a local key of this component.
+ *
+ * @generated from message hoodcloud.agent.v1.StartBan
+ */
+export declare type StartBan = Message<"hoodcloud.agent.v1.StartBan"> & {
+  /**
+   * @generated from field: string binary_name = 1;
+   */
+  binaryName: string;
+
+  /**
+   * The other node's name.
+   *
+   * @generated from field: string holder = 2;
+   */
+  holder: string;
+
+  /**
+   * False if it has crashed or its agent is offline, so that it may or may not sign.
+   *
+   * @generated from field: bool holder_runs = 3;
+   */
+  holderRuns: boolean;
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.StartBan.
+ * Use `create(StartBanSchema)` to create a new message.
+ */
+export declare const StartBanSchema: GenMessage<StartBan>;
 
 /**
  * @generated from message hoodcloud.agent.v1.MetricsWanted
@@ -1910,6 +1980,11 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
    * @generated from field: bool prefetch = 26;
    */
   prefetch: boolean;
+
+  /**
+   * @generated from field: hoodcloud.agent.v1.IfDown if_down = 40;
+   */
+  ifDown: IfDown;
 };
 
 /**
@@ -2791,11 +2866,18 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   runningChecksum: string;
 
   /**
-   * The node was already stopped and was left stopped.
+   * The node was not meant to run, and was left stopped.
    *
    * @generated from field: bool left_stopped = 10;
    */
   leftStopped: boolean;
+
+  /**
+   * Why, as the end of a sentence. Empty before 0.4.0.
+   *
+   * @generated from field: string stopped_because = 40;
+   */
+  stoppedBecause: string;
 
   /**
    * @generated from field: repeated hoodcloud.agent.v1.StepRecord steps = 11;
@@ -3436,6 +3518,39 @@ export enum NodeDeparture {
  * Describes the enum hoodcloud.agent.v1.NodeDeparture.
  */
 export declare const NodeDepartureSchema: GenEnum<NodeDeparture>;
+
+/**
+ * What an upgrade does with a validator that it finds crashed.
+ *
+ * @generated from enum hoodcloud.agent.v1.IfDown
+ */
+export enum IfDown {
+  /**
+   * It is refused, because nobody has been told that the validator would be started.
+   *
+   * @generated from enum value: IF_DOWN_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * A plan or a retry has named it, so it is started unless it is disabled.
+   *
+   * @generated from enum value: IF_DOWN_NAMED = 1;
+   */
+  NAMED = 1,
+
+  /**
+   * It has reached the rollout's height, so its exit is the halt for the fork.
+   *
+   * @generated from enum value: IF_DOWN_HALTED = 2;
+   */
+  HALTED = 2,
+}
+
+/**
+ * Describes the enum hoodcloud.agent.v1.IfDown.
+ */
+export declare const IfDownSchema: GenEnum<IfDown>;
 
 /**
  * @generated from enum hoodcloud.agent.v1.RuntimeHealth

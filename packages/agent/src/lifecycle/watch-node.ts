@@ -1,63 +1,58 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
-import { AgentError } from '../../errors/agent-error.ts';
-import { ageMs } from '../../host/process-table.ts';
-import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
-import { errorLine } from '../../runtime/service/error-line.ts';
-import type { ActionBudgets, ActionParams } from '../executor/action.ts';
+import { AgentError } from '../errors/agent-error.ts';
+import { ageMs } from '../host/process-table.ts';
+import type { RuntimeAdapter, RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
+import { errorLine } from '../runtime/service/error-line.ts';
 
 const POLL_MS = 200;
 /** Enough for a Go stack trace. */
 const LOG_LINES = 200;
 
-/** `activating`: the node was still starting at the timeout, perhaps migrating, and was left running. */
-export type StartResult = 'running' | 'activating';
+/** Times in milliseconds. */
+export interface StartBudgets {
+  readonly startMs: number;
+  readonly stableMs: number;
+  /** The restarts allowed before a start fails, also in an undo. */
+  readonly toleratedRestarts: number;
+}
 
-type Start = Pick<ActionParams, 'runtime' | 'budgets' | 'before' | 'onProgress' | 'signal'>;
-
-/** The longest that a start takes: a node that appears at the end of `startMs` still gets its stable time. */
-export function startTimeoutMs({ startMs, stableMs }: ActionBudgets): number {
-  return startMs + stableMs;
+export interface Start {
+  readonly runtime: RuntimeAdapter;
+  readonly budgets: StartBudgets;
+  readonly before: Pick<RuntimeStatus, 'installedChecksum' | 'runningChecksum'>;
+  readonly onProgress: (progressPct: number, note: string) => void;
+  /** Called when the service is seen running. */
+  readonly onRunning: () => void;
+  readonly signal: AbortSignal;
 }
 
 /**
- * Starts the service and waits until the node's own process has run the wanted artifact for the stable time. The
- * runtime watches the service; behind a script or a supervisor the node appears later, and may exit while they live on.
- * Used for the new version, and for the old one in an undo.
- * @param start its signal ends after `startTimeoutMs`
- * @param wanted checksum that must run; null accepts any
- * @throws AgentError `start_failed` | `wrong_artifact_running`, and what the runtime throws
- */
-export async function startAndWatch(start: Start, wanted: string | null): Promise<StartResult> {
-  const { runtime, budgets } = start;
-  const signal = AbortSignal.any([start.signal, timeoutSignal(budgets.startMs)]);
-  for (;;) {
-    const { stableMs, toleratedRestarts } = budgets;
-    const starting = runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: true });
-    const status = await watchNode(start, wanted, starting);
-    if (status.activating && signal.aborted) return 'activating';
-    if (status.state === 'running') return 'running';
-    if (budgets.toleratedRestarts === 0 || signal.aborted)
-      throw await startFailed(start, 'it exited soon after its start');
-  }
-}
-
-/**
+ * Waits until the node's own process has run the wanted artifact for the stable time. The runtime watches the service;
+ * behind a script or a supervisor the node appears later, and may exit while they live on.
  * Watches from the request to start on, but judges only once the runtime has finished its own watch.
  * @returns the status in which the node is stable, or in which the service has left `running`
  */
-async function watchNode(start: Start, wanted: string | null, starting: Promise<unknown>): Promise<RuntimeStatus> {
+export async function watchNode(
+  start: Start,
+  wanted: string | null,
+  starting: Promise<unknown>,
+): Promise<RuntimeStatus> {
   const { runtime, budgets, before, signal, onProgress } = start;
   let first: RuntimeStatus | undefined;
   const upMs = nodeUptime();
   const started = starting.then(() => true);
   for (;;) {
     if (!(await Promise.race([started, sleep(2 * POLL_MS, false)]))) {
-      // A container's main process is its node. If a status fails now, the start reports what is wrong.
-      const early = runtime.artifactKind === 'image' ? null : await runtime.status().catch(() => null);
-      if (early?.state === 'running') await upMs(early).catch(() => 0);
+      // If a status fails now, the start reports what is wrong.
+      const early = await runtime.status().catch(() => null);
+      if (early?.state !== 'running') continue;
+      start.onRunning();
+      // A container's main process is its node.
+      if (runtime.artifactKind === 'image') await started;
+      else await upMs(early).catch(() => 0);
       continue;
     }
+    start.onRunning();
     const status = await runtime.status();
     const willRestart = status.state === 'stopping' && budgets.toleratedRestarts > 0;
     if (status.state !== 'running' && !willRestart) return status;
@@ -95,13 +90,13 @@ function nodeUptime(): (status: RuntimeStatus) => Promise<number> {
   };
 }
 
-function timeoutCause({ crashed, runningChecksum }: RuntimeStatus, { startMs, stableMs }: ActionBudgets): string {
+function timeoutCause({ crashed, runningChecksum }: RuntimeStatus, { startMs, stableMs }: StartBudgets): string {
   if (crashed) return 'the node exited while the script or supervisor that started it kept running';
   if (runningChecksum !== null) return `the node had not run for ${stableMs / 1000} s when the start timed out`;
   return `none of its processes ran the binary at install_path within ${startMs / 1000} s: check its start command, or raise start_seconds in the chain's runtime.yaml`;
 }
 
-async function startFailed({ runtime }: Start, cause: string): Promise<AgentError> {
+export async function startFailed({ runtime }: Start, cause: string): Promise<AgentError> {
   // An unreadable log must not hide the cause.
   const lines = await runtime.logTail(LOG_LINES).catch(() => []);
   // systemd's own lines name the unit and come last, but say only that it failed.

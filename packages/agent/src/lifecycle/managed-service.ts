@@ -1,0 +1,144 @@
+import {
+  isOpenToObservation,
+  observedIntent,
+  type RunIntent,
+  type RunState,
+  type ServiceObservation,
+  shouldRun,
+  withState,
+} from '@hoodcloud/domain/guards/run-intent';
+import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import {
+  isMeantToRun,
+  type RuntimeAdapter,
+  type RuntimeStatus,
+  ServiceMasked,
+} from '../runtime/contract/runtime-adapter.ts';
+import { safetyStopOf } from '../runtime/service/safety-stop.ts';
+import { isShuttingDown } from '../runtime/systemd/host-shutdown.ts';
+import type { StateFile } from './state-file.ts';
+
+/** Nobody disables a service within this time of its stop and expects to be noticed, and a second look is downtime. */
+const FRESH_MS = 1_000;
+
+export interface ServiceParts {
+  readonly binaryName: string;
+  readonly runtime: RuntimeAdapter;
+  readonly intent: StateFile<RunIntent>;
+  readonly rules: StateFile<StartRules>;
+  /** What other records show while no intent is stored; null if nothing. */
+  readonly recall: () => Promise<RunState | null>;
+  readonly now: () => number;
+  /** Waits a limited time after the agent's start for the control plane's rules, and says whether they have come. */
+  readonly firstContact?: (() => Promise<boolean>) | undefined;
+}
+
+export interface Observed {
+  readonly intent: RunIntent;
+  readonly status: RuntimeStatus;
+}
+
+/** A component's service with its run intent. Only one piece of the agent's work may observe it at a time. */
+export class ManagedService {
+  readonly parts: ServiceParts;
+  #observedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: ServiceParts) {
+    this.parts = parts;
+  }
+
+  /** The agent's own service has no keys, and a kubelet restarts a pod whatever the agent decides. */
+  get #canStayDown(): boolean {
+    return this.parts.binaryName !== AGENT_BINARY_NAME && this.parts.runtime.runtimeType !== 'kubernetes';
+  }
+
+  get isValidator(): boolean {
+    return this.#canStayDown && this.parts.rules.read()?.validator === true;
+  }
+
+  get ban(): StartBan | null {
+    return this.parts.rules.read()?.bans.find(({ binaryName }) => binaryName === this.parts.binaryName) ?? null;
+  }
+
+  /** The stored intent, without a look at the service. */
+  async stored(): Promise<RunIntent> {
+    const { intent, recall, now } = this.parts;
+    return intent.read() ?? { state: (await recall()) ?? 'run', sinceMs: now() };
+  }
+
+  async shouldRun(): Promise<boolean> {
+    return shouldRun(await this.stored());
+  }
+
+  /** @returns whether it is on disk */
+  async set(state: RunState, detail?: string): Promise<boolean> {
+    return this.parts.intent.write(withState(await this.stored(), state, this.parts.now(), detail));
+  }
+
+  async setFenced(isFenced: boolean): Promise<void> {
+    await this.parts.intent.write({ ...(await this.stored()), isFenced: isFenced || undefined });
+  }
+
+  /** The control plane repeats a ban for as long as it holds, so this only matters while it cannot be reached. */
+  async forgetBan(): Promise<void> {
+    const { rules, binaryName } = this.parts;
+    const known = rules.read();
+    if (known) await rules.write({ ...known, bans: known.bans.filter((ban) => ban.binaryName !== binaryName) });
+  }
+
+  /**
+   * The intent as the service shows it now. Writes nothing.
+   * @param hasFailed its release has failed, so an exit counts even if the runtime has restarted it since
+   */
+  async peek(hasFailed = false): Promise<Observed> {
+    const status = await this.parts.runtime.status();
+    const seen = await this.#interpret(status, await this.stored(), hasFailed);
+    // Read again, because `stop-node` may have written it meanwhile.
+    return { intent: observedIntent(await this.stored(), seen, this.parts.now()), status };
+  }
+
+  /** Like `peek`, and stores the result. */
+  async observe(hasFailed = false): Promise<Observed> {
+    const { intent, now } = this.parts;
+    const observed = await this.peek(hasFailed).catch(async (error: unknown) => {
+      if (error instanceof ServiceMasked)
+        await intent.write(observedIntent(await this.stored(), { state: 'masked' }, now()));
+      throw error;
+    });
+    const wasStarted = !(await this.shouldRun()) && shouldRun(observed.intent) && !observed.status.crashed;
+    await intent.write(observed.intent);
+    if (wasStarted) await this.forgetBan();
+    this.#observedAtMs = now();
+    return observed;
+  }
+
+  /** The intent immediately before a start. */
+  async current(): Promise<RunIntent> {
+    const isFresh = Math.abs(this.parts.now() - this.#observedAtMs) < FRESH_MS;
+    return isFresh ? this.stored() : (await this.observe()).intent;
+  }
+
+  async #interpret(status: RuntimeStatus, intent: RunIntent, hasFailed: boolean): Promise<ServiceObservation> {
+    const { runtime } = this.parts;
+    const isEnabled = status.autostart && status.autostart === 'enabled';
+    const state = stateOf(status);
+    const isNewStop = state === 'stopped' && intent.state === 'run';
+    if (isNewStop && runtime.runtimeType === 'systemd' && (await isShuttingDown())) return { state: 'unclear' };
+    // The other units of a release are judged one by one when they are stopped.
+    const isOwnExit = status.companions === undefined || status.state !== 'running';
+    const hasEnded =
+      state === 'crashed' ||
+      (state === 'exited' && shouldRun(intent)) ||
+      (hasFailed && state === 'up' && status.restarts > 0);
+    const mayBeFinal = hasEnded && isOwnExit && this.#canStayDown && isOpenToObservation(intent);
+    return { state, isEnabled, safetyStop: mayBeFinal ? await safetyStopOf(runtime, status) : undefined };
+  }
+}
+
+function stateOf(status: RuntimeStatus): ServiceObservation['state'] {
+  if (status.held) return 'unclear';
+  if (status.crashed || status.state === 'waiting_restart') return 'crashed';
+  if (isMeantToRun(status)) return 'up';
+  return status.exited ? 'exited' : 'stopped';
+}

@@ -1,0 +1,95 @@
+import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
+import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
+import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
+import { AgentError } from '../errors/agent-error.ts';
+import { keepDown } from './keep-down.ts';
+import type { ManagedService } from './managed-service.ts';
+import { type Start, type StartBudgets, startFailed, watchNode } from './watch-node.ts';
+
+/** How long after the agent's start a validator's start waits for the control plane. */
+export const FIRST_CONTACT_MS = 30_000;
+/** Longer than a reboot. After that, somebody may have failed over. */
+const LONG_DOWN_MS = 300_000;
+
+export interface StartRequest extends Pick<Start, 'budgets' | 'before' | 'onProgress'> {
+  readonly purpose: Purpose;
+  /** For a start by hand: the operator knows better than the ban. */
+  readonly force?: boolean;
+  /** The checksum that must run; null accepts any. */
+  readonly wanted: string | null;
+}
+
+/** `activating`: the node was still starting at the timeout, perhaps migrating, and was left running. */
+export type StartResult = 'running' | 'activating' | 'left_down';
+
+/** The longest that a start takes: a node that appears at the end of `startMs` still gets its stable time. */
+export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
+  return FIRST_CONTACT_MS + startMs + stableMs;
+}
+
+/**
+ * The only code that starts a node. It reads the run intent and the ban immediately before each try, and leaves the
+ * node down if either forbids the start. Starting a service that runs only watches it.
+ * @throws AgentError `start_failed` | `wrong_artifact_running` | `duplicate_key`, and what the runtime throws
+ */
+export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
+  const { runtime } = service.parts;
+  const { purpose, wanted, budgets } = request;
+  const { startMs, stableMs, toleratedRestarts } = budgets;
+  const isAutomatic = applies('run_intent', purpose);
+  await (isAutomatic ? awaitRules(service) : takeOver(service, request));
+  const signal = timeoutSignal(startMs);
+  let hasRun = false;
+  const onRunning = (): void => {
+    hasRun = true;
+  };
+  const start = { ...request, runtime, onRunning, signal: timeoutSignal(startMs + stableMs) };
+  while (!isAutomatic || (await mayStart(service, purpose))) {
+    const starting = runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: isAutomatic });
+    // An operator may be repairing a service whose binary agent.yaml no longer describes.
+    const watched = isAutomatic
+      ? watchNode(start, wanted, starting)
+      : starting.then(onRunning).then(() => runtime.status());
+    const status = await watched.finally(async () => {
+      // From here on, a service that is found stopped was stopped by somebody else.
+      if (hasRun && (await service.shouldRun())) await service.set('run');
+    });
+    if (status.activating && signal.aborted) return 'activating';
+    if (status.state === 'running') return 'running';
+    if (toleratedRestarts === 0 || signal.aborted || !shouldRun((await service.observe(true)).intent))
+      throw await startFailed(start, 'it exited soon after its start');
+  }
+  await keepDown(service);
+  return 'left_down';
+}
+
+async function mayStart(service: ManagedService, purpose: Purpose): Promise<boolean> {
+  if (!shouldRun(await service.current())) return false;
+  const { ban } = service;
+  if (ban === null || !applies('duplicate_key', purpose)) return true;
+  await service.set('duplicate_key', ban.holder);
+  return false;
+}
+
+/** While a host is away, its validator may be failed over, and the rules on its disk do not show that. */
+async function awaitRules(service: ManagedService): Promise<void> {
+  const { firstContact, now } = service.parts;
+  if (firstContact === undefined || !service.isValidator || !(await service.shouldRun()) || (await firstContact()))
+    return;
+  const { state, sinceMs } = await service.current();
+  if (state === 'restart' && now() - sinceMs > LONG_DOWN_MS) await service.set('unconfirmed');
+}
+
+/** A person's start ends every reason to stay down, except that the key's holder is known to run. */
+async function takeOver(service: ManagedService, { purpose, force }: StartRequest): Promise<void> {
+  const { ban } = service;
+  if (ban?.holderRuns && applies('duplicate_key', purpose) && !force) {
+    const why = whyDown({ state: 'duplicate_key', detail: ban.holder });
+    throw new AgentError(
+      'duplicate_key',
+      `${service.parts.runtime.serviceName()} was not started, because ${why}, and two signers get it slashed. Stop ${ban.holder} first. If you know that it is stopped, or that this node no longer has the key, add --force`,
+    );
+  }
+  await service.forgetBan();
+  await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now() });
+}

@@ -1,0 +1,51 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { RunIntent } from '@hoodcloud/domain/guards/run-intent';
+import type { StartRules } from '@hoodcloud/domain/guards/start-ban';
+import { parseJson, writeStateJson } from '../host/record-file.ts';
+import { withReserveIn } from '../host/reserve-access.ts';
+
+/** A small record that the agent shares with commands on the host. */
+export interface StateFile<T> {
+  /** Synchronous, because it is read while the node is down. Null if it is missing or damaged. */
+  read(): T | null;
+  /**
+   * Writes only a change. A failing disk must neither start a node nor keep it down, so the value then still holds in
+   * this process, and the next call tries again.
+   * @returns whether it is on disk
+   */
+  write(value: T): Promise<boolean>;
+}
+
+/** By path: a value that is not on disk yet, and the file's text that it replaces. */
+const unsaved = new Map<string, { readonly text: string; readonly replaces: string }>();
+
+export function intentFile(stateDir: string, binaryName: string): StateFile<RunIntent> {
+  return stateFile(join(stateDir, 'run-intent', `${binaryName}.json`));
+}
+
+export function rulesFile(stateDir: string): StateFile<StartRules> {
+  return stateFile(join(stateDir, 'start-rules.json'));
+}
+
+function stateFile<T>(path: string): StateFile<T> {
+  const onDisk = (): string => (existsSync(path) ? readFileSync(path, 'utf8').trim() : 'null');
+  return {
+    read: () => {
+      const [text, pending] = [onDisk(), unsaved.get(path)];
+      return parseJson<T>(pending?.replaces === text ? pending.text : text);
+    },
+    write: async (value) => {
+      const pending = { text: JSON.stringify(value), replaces: onDisk() };
+      unsaved.set(path, pending);
+      try {
+        // The reserve of a rollback is counted out for its record and its files.
+        if (pending.text !== pending.replaces) await withReserveIn([], () => writeStateJson(path, value));
+        if (unsaved.get(path) === pending) unsaved.delete(path);
+        return true;
+      } catch {
+        return false;
+      }
+    },
+  };
+}

@@ -1,0 +1,92 @@
+import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
+import { shouldRun, stateAtStop, withState } from '@hoodcloud/domain/guards/run-intent';
+import { AgentError } from '../errors/agent-error.ts';
+import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
+import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
+import { isCrashing } from './crash-loop.ts';
+import type { ManagedService } from './managed-service.ts';
+
+/** `named`: a person was told that the node is down. `halted`: it is down for its fork. */
+export type IfDown = 'refuse' | 'named' | 'halted';
+
+export interface Stop {
+  /** `ban` keeps a service from being started beside the holder of its key. */
+  readonly purpose: Purpose | 'ban';
+  readonly ifDown?: IfDown | undefined;
+  readonly signal: AbortSignal;
+  /** For a stop by hand: the service is also held, or its supervisor ended. */
+  readonly holds?: boolean;
+  readonly endsSupervisor?: boolean;
+}
+
+/**
+ * The only code that stops a node. It records first what is to become of it, and holds it so that only a deliberate
+ * start brings it up, even after a power loss. Safe to repeat.
+ * @throws RuntimeError `stop_overrun`
+ */
+export async function stopService(service: ManagedService, stop: Stop): Promise<void> {
+  const { runtime } = service.parts;
+  const { purpose, signal } = stop;
+  await recordStop(service, stop);
+  if (purpose !== 'by_hand' || stop.holds) await runtime.hold();
+  await runtime.stop(signal);
+  if (stop.endsSupervisor && runtime instanceof ProcessAdapter) await runtime.shutDown(signal);
+  // Again, because the agent may have seen it running in between.
+  if (purpose === 'by_hand') await service.set('stopped');
+}
+
+async function recordStop(service: ManagedService, { purpose, ifDown, holds }: Stop): Promise<void> {
+  if (purpose === 'ban') return service.setFenced(true);
+  if (purpose === 'by_hand') {
+    await service.set('stopped');
+    return holds ? service.setFenced(false) : undefined;
+  }
+  const { intent, status } = await service.observe(purpose === 'undo');
+  const state = stateAtStop(intent, {
+    kind: purpose === 'undo' ? 'undo' : ifDown === 'halted' ? 'halt' : 'attempt',
+    isDisabledValidator: service.isValidator && isFailedAndDisabled(status),
+  });
+  await service.parts.intent.write({ ...withState(intent, state, service.parts.now()), isFenced: undefined });
+}
+
+export function isFailedAndDisabled({ state, crashed, autostart }: RuntimeStatus): boolean {
+  return state === 'stopped' && crashed === true && autostart === 'disabled';
+}
+
+/**
+ * Refuses an attempt whose start would be a risk, while leaving the node alone still costs nothing. Changes nothing.
+ * @throws AgentError `duplicate_key` | `node_down`
+ */
+export async function requireRestartable(service: ManagedService, ifDown: IfDown, stableMs: number): Promise<void> {
+  const { ban, isValidator } = service;
+  if (ifDown === 'halted' || (ban === null && !isValidator)) return;
+  const { intent, status } = await service.peek();
+  if (!shouldRun(intent) || isFailedAndDisabled(status)) return;
+  requireSafeCompanions(service, status);
+  const name = service.parts.runtime.serviceName();
+  const isDown = !status.wantedRunning || (await isCrashing(status, stableMs));
+  if (ban !== null && !isDown) {
+    throw new AgentError(
+      'duplicate_key',
+      `${name} runs, and ${ban.holder} has loaded the same validator key: stop one of them now with \`hoodcloud-agent stop-node\``,
+    );
+  }
+  if (ban === null && isDown && ifDown === 'refuse') {
+    throw new AgentError(
+      'node_down',
+      `${name} is down, and no plan said that this validator would be started: make sure that no standby signs with its key, then run \`hoodctl rollout retry\``,
+    );
+  }
+}
+
+/** A unit that runs the same release, such as a validator client, is started with the component if it had crashed. */
+function requireSafeCompanions({ parts }: ManagedService, { companions = [] }: RuntimeStatus): void {
+  const hasBan = (parts.rules.read()?.bans.length ?? 0) > 0;
+  const risky = companions.find((one) => isFailedAndDisabled(one) || (hasBan && (one.crashed || one.restarts > 0)));
+  if (risky === undefined) return;
+  const { unit } = risky;
+  throw new AgentError(
+    'node_down',
+    `${unit} has failed and would be started too, although its keys may be in use elsewhere: run \`systemctl stop ${unit}; systemctl reset-failed ${unit}\` to keep it down`,
+  );
+}

@@ -1,0 +1,202 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { IfDown, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { writeStateJson } from '../host/record-file.ts';
+import { rulesFile } from '../lifecycle/state-file.ts';
+import { stopService } from '../lifecycle/stop-service.ts';
+import { ConfigAgent } from '../testing/upgrade/config-agent.ts';
+
+const { UPGRADE, COMPENSATE } = Operation;
+const NAMED = { ifDown: IfDown.NAMED };
+const AT_FORK = { activation: { height: 100n, planName: 'v2' } };
+const STAYED_DOWN = { outcome: Outcome.COMPLETED, leftStopped: true };
+
+async function validator() {
+  const agent = await ConfigAgent.create({});
+  onTestFinished(() => agent.dispose());
+  const { host } = agent;
+  const rules = rulesFile(agent.stateDir);
+  await rules.write({ validator: true, bans: [] });
+  host.shows = { autostart: 'enabled' };
+  const stop = () => Object.assign(host, { wanted: false, process: null });
+  return {
+    agent,
+    host,
+    stop,
+    fail: () => Object.assign(stop(), { gaveUp: true }),
+    ban: (holderRuns = true) =>
+      rules.write({ validator: true, bans: [{ binaryName: 'node', holder: 'standby', holderRuns }] }),
+    liftBan: () => rules.write({ validator: true, bans: [] }),
+  };
+}
+
+const at = (point: string, act: () => unknown) => async (reached: string) => {
+  if (reached === point) await act();
+};
+
+describe('a validator whose key a standby has loaded', () => {
+  it.each([
+    ['a patch', NAMED],
+    ['a fork', AT_FORK],
+    ['a rollback', { ...NAMED, undoesAttemptId: 'earlier' }],
+  ])('gets the files of %s, and neither that nor its undo starts it', async (_, fields) => {
+    const { agent, host, fail, ban } = await validator();
+    fail();
+    await ban();
+    const result = await agent.send(UPGRADE, fields);
+    expect(result).toMatchObject({ ...STAYED_DOWN, stoppedBecause: 'standby has loaded the same validator key' });
+    expect(host.installed).toBe(agent.target);
+    expect(await agent.send(COMPENSATE, {})).toMatchObject({ outcome: Outcome.ROLLED_BACK, leftStopped: true });
+    expect([agent.starts(), host.held]).toEqual([0, true]);
+  });
+
+  it('is not started if the standby takes over between the stop and the start', async () => {
+    const { agent, ban } = await validator();
+    expect(await agent.send(UPGRADE, {}, at('before:start_node', ban))).toMatchObject(STAYED_DOWN);
+    expect(agent.starts()).toBe(0);
+  });
+
+  it('is not stopped while it runs, because it could not be started again', async () => {
+    const { agent, host, ban } = await validator();
+    await ban();
+    expect(await agent.send(UPGRADE, {})).toMatchObject({ errorCode: 'duplicate_key' });
+    expect(host.journal).toEqual([]);
+  });
+
+  it('cannot be started by its service manager, and stays down when the standby stops', async () => {
+    const { agent, host, fail, ban, liftBan } = await validator();
+    fail();
+    await ban();
+    await agent.watch();
+    expect(host.held).toBe(true);
+    await liftBan();
+    await agent.watch();
+    expect(host.held).toBe(false);
+    expect(await agent.send(UPGRADE, NAMED)).toMatchObject(STAYED_DOWN);
+  });
+
+  it('crosses its fork if a person has started it again while the control plane was away', async () => {
+    const { agent, host, stop, ban } = await validator();
+    host.shows = { autostart: 'disabled' };
+    stop();
+    await ban();
+    await agent.watch();
+    expect(host.held).toBe(false);
+    host.wanted = true;
+    host.spawn();
+    await agent.watch();
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({ runningChecksum: agent.target });
+  });
+});
+
+describe('a validator that has crashed', () => {
+  it('is left untouched unless the plan named it', async () => {
+    const { agent, host, fail } = await validator();
+    expect(await agent.send(UPGRADE, {}, at('after:acquire_artifact', fail))).toMatchObject({ errorCode: 'node_down' });
+    expect(host.journal).toEqual([]);
+    expect(await agent.send(UPGRADE, { ...NAMED, attemptId: 'b' })).toMatchObject({ runningChecksum: agent.target });
+  });
+
+  it.each([
+    ['stays down in a patch', NAMED, 0],
+    ['is started if that was its halt for the fork', AT_FORK, 1],
+  ])('and is not enabled %s', async (_, fields, starts) => {
+    const { agent, host, fail } = await validator();
+    fail();
+    host.shows = { autostart: 'disabled' };
+    await agent.send(UPGRADE, fields);
+    expect([host.installed, agent.starts()]).toEqual([agent.target, starts]);
+  });
+
+  it.each([
+    ['its unit declares', { declaredStop: 'status 129' }, 'exiting'],
+    ['its log shows', {}, 'CRIT Doppelganger(s) detected  doppelganger_indices: [42]'],
+  ])('by a safety stop that %s is started by no undo and no later upgrade', async (_, shows, line) => {
+    const { agent, host, fail } = await validator();
+    await agent.send(UPGRADE, {});
+    Object.assign(fail(), { shows, log: [line] });
+    expect((await agent.send(COMPENSATE, {}))?.stoppedBecause).toContain('stopped itself for safety');
+    Object.assign(host, { shows: {}, log: [] });
+    expect(await agent.send(UPGRADE, { ...NAMED, attemptId: 'b' })).toMatchObject(STAYED_DOWN);
+    expect(agent.starts()).toBe(1);
+  });
+});
+
+describe('a node that its operator', () => {
+  it('stops during the download gets its files and stays down', async () => {
+    const { agent, stop } = await validator();
+    expect(await agent.send(UPGRADE, {}, at('after:acquire_artifact', stop))).toMatchObject(STAYED_DOWN);
+    expect(agent.starts()).toBe(0);
+  });
+
+  it('stops during the health check is not started by the undo', async () => {
+    const { agent, stop } = await validator();
+    await agent.send(UPGRADE, {});
+    stop();
+    expect(await agent.send(COMPENSATE, {})).toMatchObject({ outcome: Outcome.ROLLED_BACK, leftStopped: true });
+    expect(agent.starts()).toBe(1);
+  });
+
+  it('stops with stop-node while the upgrade holds it stays down', async () => {
+    const { agent } = await validator();
+    const stopNode = () => stopService(agent.service(), { purpose: 'by_hand', signal: AbortSignal.timeout(60_000) });
+    expect(await agent.send(UPGRADE, {}, at('before:start_node', stopNode))).toMatchObject(STAYED_DOWN);
+  });
+
+  it('disables during a migration stays down', async () => {
+    const { agent, host } = await validator();
+    const disable = () => {
+      agent.clockAheadMs = 5_000;
+      host.shows = { autostart: 'disabled' };
+    };
+    expect(await agent.send(UPGRADE, {}, at('after:install_artifact', disable))).toMatchObject(STAYED_DOWN);
+  });
+
+  it('starts during the download runs afterwards', async () => {
+    const { agent, host, stop } = await validator();
+    stop();
+    const start = () => Object.assign(host, { wanted: true }).spawn();
+    const result = await agent.send(UPGRADE, {}, at('after:acquire_artifact', start));
+    expect(result).toMatchObject({ leftStopped: false, runningChecksum: agent.target });
+  });
+});
+
+describe('a validator whose host died in mid-upgrade', () => {
+  it('is not started before the control plane has had its say', async () => {
+    const { agent, ban } = await validator();
+    agent.firstContact = () => ban().then(() => true);
+    expect(await agent.crashAt('after:install_artifact', UPGRADE, {})).toMatchObject(STAYED_DOWN);
+  });
+
+  it.each([
+    [10_000, 1],
+    [3_600_000, 0],
+  ])('and returns after %d ms without a control plane is started %d times', async (awayMs, starts) => {
+    const { agent } = await validator();
+    agent.firstContact = async () => {
+      agent.clockAheadMs = awayMs;
+      return false;
+    };
+    await agent.crashAt('after:install_artifact', UPGRADE, {});
+    expect(agent.starts()).toBe(starts);
+  });
+});
+
+describe('the state of an agent that stored no run intent', () => {
+  it.each([true, false])('shows whether its unfinished upgrade starts the node: %s', async (wasRunning) => {
+    const { agent, stop } = await validator();
+    if (!wasRunning) stop();
+    const forget = () => rm(join(agent.stateDir, 'run-intent'), { recursive: true });
+    expect(await agent.send(UPGRADE, {}, at('before:start_node', forget))).toMatchObject({ leftStopped: !wasRunning });
+    expect(agent.starts()).toBe(Number(wasRunning));
+  });
+
+  it('shows that stop-node was used on a halted node', async () => {
+    const { agent, stop } = await validator();
+    stop().shows = { exited: true };
+    await writeStateJson(join(agent.stateDir, 'stopped', 'node.json'), { atMs: Date.now() });
+    await agent.watch();
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject(STAYED_DOWN);
+  });
+});

@@ -1,0 +1,89 @@
+/**
+ * Whether a component should run. `restart`: the agent has taken it down, so its being down says nothing about what its
+ * operator wants. Every other state but `run` lasts until somebody else starts the service.
+ */
+export type RunState = 'run' | 'restart' | keyof typeof WHY_DOWN;
+
+export interface RunIntent {
+  readonly state: RunState;
+  /** Epoch milliseconds of the last change of `state`. */
+  readonly sinceMs: number;
+  /** The node that has its key, or what showed a safety stop. */
+  readonly detail?: string | undefined;
+  /** The service was last seen enabled. Many run without that, so only the change shows what the operator wants. */
+  readonly wasEnabled?: boolean | undefined;
+  /** The service's hold belongs to a ban, not to an attempt. */
+  readonly isFenced?: boolean | undefined;
+}
+
+/** What the service manager shows. */
+export interface ServiceObservation {
+  /** `exited`: it ended with no error, and no stop was seen. `unclear`: the agent holds it, or the host is shutting down. */
+  readonly state: 'up' | 'crashed' | 'exited' | 'stopped' | 'masked' | 'unclear';
+  /** Whether it starts at boot; undefined if that cannot be told now. */
+  readonly isEnabled?: boolean | undefined;
+  /** What shows that its last exit was meant to be final. */
+  readonly safetyStop?: string | undefined;
+}
+
+const WHY_DOWN = {
+  stopped: () => 'it was stopped',
+  exited: () => 'it has exited without an error',
+  disabled: () => 'its service was disabled',
+  safety_stop: (detail: string) => `it stopped itself for safety (${detail}), so its keys may be in use elsewhere`,
+  duplicate_key: (detail: string) => `${detail} has loaded the same validator key`,
+  unconfirmed: () => 'it was down for long, and the control plane could not be asked whether a standby has taken over',
+};
+
+export function shouldRun({ state }: Pick<RunIntent, 'state'>): boolean {
+  return state === 'run' || state === 'restart';
+}
+
+/** Why the component stays down, as the end of a sentence; null if it should run. */
+export function whyDown({ state, detail = '' }: Pick<RunIntent, 'state' | 'detail'>): string | null {
+  return state === 'run' || state === 'restart' ? null : WHY_DOWN[state](detail);
+}
+
+export function withState(intent: RunIntent, state: RunState, nowMs: number, detail?: string): RunIntent {
+  return state === intent.state ? intent : { ...intent, state, detail, sinceMs: nowMs };
+}
+
+/** The intent after a look at the service, which is how stops and starts by any other tool are noticed. */
+export function observedIntent(intent: RunIntent, seen: ServiceObservation, nowMs: number): RunIntent {
+  const next = withState(intent, observedState(intent, seen), nowMs, seen.safetyStop);
+  return { ...next, wasEnabled: seen.isEnabled ?? intent.wasEnabled };
+}
+
+function observedState(intent: RunIntent, seen: ServiceObservation): RunState {
+  const { state, wasEnabled } = intent;
+  if (seen.safetyStop !== undefined && isOpenToObservation(intent)) return 'safety_stop';
+  if (seen.state === 'up') return 'run';
+  if (!isOpenToObservation(intent)) return state;
+  if (seen.state === 'masked' || (wasEnabled === true && seen.isEnabled === false)) return 'disabled';
+  // A runtime forgets a crash when the service is stopped, so somebody has started this one since.
+  if (seen.state === 'crashed') return 'run';
+  return state === 'run' && seen.state !== 'unclear' ? seen.state : state;
+}
+
+/** False for the states that only a running service ends. */
+export function isOpenToObservation({ state }: Pick<RunIntent, 'state'>): boolean {
+  return ['run', 'restart', 'stopped', 'exited'].includes(state);
+}
+
+/** What is known when an attempt stops a service. */
+export interface StopOccasion {
+  /** `attempt`: the attempt has not touched it yet. `halt`: it has halted for its fork. `undo`: the attempt has run it. */
+  readonly kind: 'attempt' | 'halt' | 'undo';
+  /** A validator that has failed, and that its service manager would not start again, even at boot. */
+  readonly isDisabledValidator: boolean;
+}
+
+/** The state in which an attempt leaves a service that it stops, and so whether it will start it again. */
+export function stateAtStop(intent: Pick<RunIntent, 'state'>, { kind, isDisabledValidator }: StopOccasion): RunState {
+  const { state } = intent;
+  if (state === 'exited') return kind === 'attempt' ? 'stopped' : 'restart';
+  // Some units forbid a restart after the status with which their node halts.
+  if (state === 'safety_stop' && kind === 'halt') return 'restart';
+  if (state === 'run' && kind === 'attempt' && isDisabledValidator) return 'disabled';
+  return shouldRun(intent) ? 'restart' : state;
+}

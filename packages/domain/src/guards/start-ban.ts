@@ -1,0 +1,43 @@
+/** Another node has loaded a local key of this component. */
+export interface StartBan {
+  readonly binaryName: string;
+  readonly holder: string;
+  /** False if it has crashed or its agent is offline. A person can then know better, but no automatic start can. */
+  readonly holderRuns: boolean;
+}
+
+/** What only the control plane knows about starting a node. */
+export interface StartRules {
+  readonly validator: boolean;
+  readonly bans: readonly StartBan[];
+}
+
+/** A component that had a local key when it last ran. */
+export interface KeyHolder {
+  readonly nodeId: string;
+  readonly name: string;
+  readonly binaryName: string;
+  /** `loaded`: its running process names its keys. `starting`: it runs without doing so, or is being upgraded. */
+  readonly state: 'loaded' | 'starting' | 'crashed' | 'stopped';
+  /** False if `state` is only the last that was heard. */
+  readonly isReporting: boolean;
+  /** Epoch milliseconds at which it was last `loaded`; 0 if unknown. */
+  readonly loadedAt: number;
+}
+
+/**
+ * Why one of the holders of a key must not be started; null if it may. The key belongs to whoever loaded it last, until
+ * that node is stopped on purpose. So a dead host does not block the standby that replaced it, and the standby's own
+ * restart does not free the old validator.
+ */
+export function startBanOf(own: KeyHolder, holders: readonly KeyHolder[]): StartBan | null {
+  const signs = ({ state, isReporting }: KeyHolder): boolean => state === 'loaded' && isReporting;
+  const runs = ({ state, isReporting }: KeyHolder): boolean => state !== 'crashed' && isReporting;
+  const rivals = holders.filter(
+    (other) =>
+      other.nodeId !== own.nodeId &&
+      (signs(other) || (other.state !== 'stopped' && other.loadedAt > own.loadedAt && !signs(own))),
+  );
+  const rival = rivals.find(runs) ?? rivals[0];
+  return rival ? { binaryName: own.binaryName, holder: rival.name, holderRuns: runs(rival) } : null;
+}
