@@ -47,6 +47,12 @@ export function resultOf(command: Pick<AgentCommandRow, 'result'> | null): Comma
   return fromJson(CommandResultSchema, command.result as JsonValue, { ignoreUnknownFields: true });
 }
 
+/** Why the agent left the node down, as a sentence; undefined if it did not, or did not say. */
+export function whyLeftDown(command: Pick<AgentCommandRow, 'result'> | null): string | undefined {
+  const why = resultOf(command)?.stoppedBecause;
+  return why ? `It stays down, because ${why.slice(0, 500)}.` : undefined;
+}
+
 /** Records that workflows have read the results of their attempts' finished commands. They never read a second one. */
 export async function takeCommandResults(db: Db, attemptIds: readonly string[]): Promise<void> {
   // `offset 0` keeps the other conditions out of the lookup. With stale statistics it would scan all unread results.

@@ -133,11 +133,13 @@ export class ConnectSession {
     const chain = await evaluators.of(this.#node.chainProfileId);
     if (chain === this.#welcomedWith) return;
     this.#welcomedWith = chain;
+    const startRules = await this.#parts.startRules.of(this.#node.nodeId, this.#node.isValidator);
     this.#stream.send({
       case: 'welcome',
       value: create(WelcomeSchema, {
         sessionId: this.#stream.sessionId,
         heartbeatIntervalMs,
+        startRules,
         reconnectWindowMs: fleet.reconnectWindowMs(),
         metricsWanted: components.map(({ binaryName }) => metricsWanted(chain, binaryName)),
       }),

@@ -15,6 +15,7 @@ import type { ProgressBuffer } from './messages/command-progress.ts';
 import type { ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.ts';
 import type { QueryRelay } from './messages/query-relay.ts';
 import type { CommandAnswers } from './messages/record-result.ts';
+import type { StartRulesRelay } from './messages/start-rules.ts';
 import type { FleetSize } from './sessions/fleet-size.ts';
 import type { SessionBatches } from './sessions/open-sessions.ts';
 import type { StreamRegistry } from './sessions/stream-registry.ts';
@@ -27,6 +28,7 @@ export interface GatewayParts {
   readonly evaluators: ChainEvaluators;
   readonly sessions: SessionBatches;
   readonly streams: StreamRegistry;
+  readonly startRules: StartRulesRelay;
   readonly delivery: CommandDelivery;
   readonly preflights: QueryRelay<Preflight, PreflightResult>;
   readonly governance: QueryRelay<GovernanceQuery, GovernanceReport>;

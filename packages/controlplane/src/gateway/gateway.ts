@@ -26,6 +26,7 @@ import { type ChecksumSeen, HeartbeatBuffer } from './messages/heartbeat-buffer.
 import { preflightRelay } from './messages/preflight-relay.ts';
 import { QueryRelay } from './messages/query-relay.ts';
 import { commandAnswers } from './messages/record-result.ts';
+import { START_RULES_MS, StartRulesRelay } from './messages/start-rules.ts';
 import { sendSyncVerdicts } from './messages/sync-verdicts.ts';
 import type { GatewayTls } from './server-certificates.ts';
 import { enrollmentQueue, nodeReports } from './sessions/agent-enrollment.ts';
@@ -121,6 +122,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const timers = [
     repeat(HEARTBEATS_MS, () => heartbeats.flush(), log),
     repeat(SWEEP_MS, () => (streams.size > 0 ? delivery.deliverStale() : Promise.resolve()), log),
+    repeat(START_RULES_MS, () => (streams.size > 0 ? parts.startRules.refresh() : Promise.resolve()), log),
     repeat(PRESENCE_INTERVAL_MS, renew, log),
     repeat(COUNT_MS, () => fleet.refresh(), log),
   ];
@@ -153,7 +155,9 @@ function assemble(options: GatewayOptions): GatewayParts {
   const evaluators = new ChainEvaluators(options.chainHealth, log);
   const fleet = new FleetSize(db, log);
   const openPayload = options.openPayload ?? ((stored: Buffer) => stored);
+  const startRules = new StartRulesRelay(db, streams);
   const delivery = new CommandDelivery({
+    startRules,
     db,
     log,
     gatewayId,
@@ -182,6 +186,7 @@ function assemble(options: GatewayOptions): GatewayParts {
       agentDir: options.enrollment?.agentDir,
     }),
     delivery,
+    startRules,
     preflights: preflightRelay({ db, log, streams, openPayload }),
     ...queryRelays({ db, log, streams }),
     heartbeats: new HeartbeatBuffer({

@@ -52,13 +52,13 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
     insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid, checkpoints,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
            crashed, other_instances, health_error, halt_height, halt_plan, health, local_keys, fork_schedule, host_changes,
-           image)
+           image, keys_loaded_at)
     select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
            binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int, checkpoints jsonb,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
            halt_height bigint, halt_plan text, health text, local_keys text[], fork_schedule jsonb, host_changes text[],
-           image text)
+           image text, keys_loaded_at timestamptz)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
@@ -68,6 +68,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
       crashed = excluded.crashed, other_instances = excluded.other_instances, health_error = excluded.health_error,
       halt_height = excluded.halt_height, halt_plan = excluded.halt_plan, fork_schedule = excluded.fork_schedule,
       health = excluded.health, local_keys = coalesce(excluded.local_keys, old.local_keys),
+      keys_loaded_at = coalesce(excluded.keys_loaded_at, old.keys_loaded_at),
       restart_times = case
         when excluded.restarts < old.restarts or excluded.installed_checksum is distinct from old.installed_checksum
           then '{}'
@@ -129,6 +130,8 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
     health: judged?.health ?? null,
     local_keys: report.signing?.localKeys?.ids.slice(0, MAX_LOCAL_KEYS).map((id) => storableText(id, 100)) ?? null,
+    // Postgres reads this as the time of the transaction, which `updated_at` gets too.
+    keys_loaded_at: report.signing?.keys?.count ? 'now' : null,
     health_error: storableText(judged?.error ?? '', 1000) || null,
     halt_height: report.haltNotice ? Math.min(Number(report.haltNotice.height), Number.MAX_SAFE_INTEGER) : null,
     halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,

@@ -10,6 +10,7 @@ import { type Finding, LastingIncidents, wasAccepted } from '../incidents/lastin
 import type { NewIncident } from '../incidents/open-incident.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
+import { loadSharedKeys } from '../nodes/shared-keys.ts';
 
 const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
@@ -132,24 +133,20 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
     name: 'duplicate-keys',
     intervalMs: 10_000,
     run: async (now) => {
-      // Sentries that were copied from one image share a key that is no validator's.
-      const { rows } = await sql<{ ids: string[]; names: string[]; key: string; keys: number }>`
-        select ids, names, min(key) as key, count(*)::int as keys
-          from (select k.key, array_agg(distinct n.id::text) as ids, array_agg(distinct n.name::text) as names
-                  from node_components c join nodes n on n.id = c.node_id, unnest(c.local_keys) as k(key)
-                 where n.state not in ('terminating', 'terminated')
-                 group by n.chain_profile_id, k.key
-                having count(distinct n.id) > 1
-                   and bool_or(n.node_type = 'validator' or n.signing ->> 'standing' <> 'inactive')) shared
-         group by ids, names`.execute(db);
-      const findings = rows.map(({ ids, names, key, keys }): Finding => {
+      const findings = (await loadSharedKeys(db)).map(({ holders, key, count: keys }): Finding => {
+        const ids = [...new Set(holders.map(({ nodeId }) => nodeId))];
+        const names = [...new Set(holders.map(({ name }) => name))].sort();
+        const [, secondLoadedAt = 0] = holders.map(({ loadedAt }) => loadedAt).sort((a, b) => b - a);
+        const hasStandby = holders.filter(({ state }) => state !== 'stopped').length < 2;
         const why = reason('duplicate_key', {
           nodes: names.join(' and '),
           key: keys > 1 ? `${key} and ${keys - 1} more` : key,
         });
-        const advice = 'Stop all but one now, and remove the key there: a key that signs twice is slashed.';
+        const advice =
+          'Stop all but one now: a key that signs twice is slashed. If you keep the stopped node as a standby, disable its service and resolve this incident.';
         return {
           incident: incidentOf('duplicate_key', ids[0] ?? null, why, advice, `${ids[0]}:${ids[1]}:${ids.length}`),
+          ...(hasStandby && { acceptedAfter: new Date(secondLoadedAt) }),
         };
       });
       return incidents.update(findings, now);

@@ -27,6 +27,7 @@ import { readAnnouncements } from '../upcoming/store/announcements.ts';
 import { earlierRollbackWarnings } from './earlier-rollback.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
 import { templateWarnings } from './template-warnings.ts';
+import { validatorWarnings } from './validator-warnings.ts';
 
 /**
  * What a plan points out although it breaks no rule.
@@ -49,6 +50,12 @@ export async function planWarnings(
   // A fork halts every node anyway, so the share that is down at once is no risk of the rollout.
   const shares = upgrade.fork === undefined ? view.shares : [];
   return [
+    ...(await validatorWarnings(
+      db,
+      request.chain_profile_id,
+      upgrade.binary_name ?? '',
+      eligible.map(({ id }) => id),
+    )),
     ...(view.downgrades ?? []).map(({ message }) => message),
     ...(view.known_as
       ? [`Nodes have run this very file as ${view.known_as.join(', ')}. Check that it is ${view.target_version}.`]

@@ -309,6 +309,7 @@ export interface NodeComponentsTable {
   checkpoints: Generated<unknown>;
   host_changes: Generated<string[]>;
   image: string | null;
+  keys_loaded_at: Date | null;
 }
 
 export interface NodeConfigStateTable {
@@ -646,6 +647,7 @@ export interface RolloutsTable {
   yielded: Generated<boolean>;
   resync: Generated<boolean>;
   leader_id: string | null;
+  down_validators: Generated<string[]>;
 }
 
 export interface RuleOverridesTable {

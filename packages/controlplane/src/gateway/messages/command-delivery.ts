@@ -25,6 +25,7 @@ import type { AgentStream } from '../sessions/agent-stream.ts';
 import type { StreamRegistry } from '../sessions/stream-registry.ts';
 import { commandDeliveries } from './gateway-metrics.ts';
 import { recordResult } from './record-result.ts';
+import type { StartRulesRelay } from './start-rules.ts';
 
 /** The largest uint32. A later deadline is effectively none. */
 const MAX_EXPIRES_MS = 0xffff_ffff;
@@ -37,6 +38,7 @@ export interface CommandDeliveryOptions {
   readonly log: Logger;
   readonly gatewayId: string;
   readonly streams: StreamRegistry;
+  readonly startRules: StartRulesRelay;
   /** An unacknowledged command is sent again after this time. */
   readonly redeliverAfterMs: number;
   /** Decrypts a stored payload, if payloads are encrypted at rest. */
@@ -126,7 +128,10 @@ export class CommandDelivery {
         return [];
       }),
     });
-    const refusal = whyUndeliverable(command, stream.capabilities);
+    const banned = this.#options.startRules.refusal(stream, upgrade);
+    const refusal = banned
+      ? { errorCode: 'duplicate_key', errorMessage: banned }
+      : whyUndeliverable(command, stream.capabilities);
     if (refusal !== null) {
       const { attemptId, operation } = upgrade;
       const result = { commandId: row.id, attemptId, operation, outcome: Outcome.REFUSED, ...refusal };

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { batched } from '../../db/batched.ts';
 import type { Db } from '../../db/database.ts';
 import { hashAgentSecret, sameHash } from '../../nodes/agent-credentials.ts';
+import { IS_VALIDATOR } from '../../nodes/down-validators.ts';
 import { NotAuthenticatedError } from './gateway-error.ts';
 
 /** The node that a credential belongs to. */
@@ -10,6 +11,7 @@ export interface AuthenticatedNode {
   readonly nodeId: string;
   readonly nodeName: string;
   readonly chainProfileId: string;
+  readonly isValidator: boolean;
   readonly credentialId: string;
   /** Sessions before this moment belonged to another credential. */
   readonly credentialCreatedAt: Date;
@@ -38,6 +40,7 @@ async function findCredentials(db: Db, hashes: readonly Buffer[]) {
       'nodes.chain_profile_id',
       'nodes.pending_approval',
       'nodes.removed_at',
+      IS_VALIDATOR.as('is_validator'),
       'agent_credentials.id as credential_id',
       'agent_credentials.secret_hash',
       'agent_credentials.created_at',
@@ -70,6 +73,7 @@ function nodeOf(row: Awaited<ReturnType<typeof findCredentials>>[number]): Authe
     nodeId: row.id,
     nodeName: row.name,
     chainProfileId: row.chain_profile_id,
+    isValidator: row.is_validator,
     credentialId: row.credential_id,
     credentialCreatedAt: row.created_at,
   };

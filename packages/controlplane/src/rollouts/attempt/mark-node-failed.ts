@@ -4,7 +4,7 @@ import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
 import { isAbandoned } from '@hoodcloud/domain/rollout/decide/decide-next';
-import { type AgentCommandRow, findCommand, resultOf } from '../../commands/attempt-commands.ts';
+import { type AgentCommandRow, findCommand, resultOf, whyLeftDown } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { type Database, type Db, json } from '../../db/database.ts';
 import { findValidation } from '../../health-checks/attempt-checks.ts';
@@ -44,7 +44,8 @@ export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error
 }
 
 /** Ends the attempt of a locked row as `end` says. */
-export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow, end: AttemptEnd): Promise<void> {
+export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow, ended: AttemptEnd): Promise<void> {
+  const end = await withWhyLeftDown(tx, ref, ended);
   const rollout = await readRollout(tx, ref.rolloutId);
   const downtime = await undoneDowntime(tx, ref);
   await transitionRolloutNode(tx, {
@@ -71,6 +72,16 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
   if (end.undone && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
   if (end.incident) await raiseIncident(tx, ref, { rollout, row }, end, end.incident);
   await wakeRollout(tx, ref.rolloutId);
+}
+
+/** An undo that has restored the files without a start must not read as if the node were back. */
+async function withWhyLeftDown(tx: Db, ref: AttemptRef, end: AttemptEnd): Promise<AttemptEnd> {
+  const { params } = end.reason;
+  if (!end.undone || params.error === undefined) return end;
+  const why = whyLeftDown((await findCommand(tx, ref, 'COMPENSATE')) ?? (await findCommand(tx, ref, 'UPGRADE')));
+  if (why === undefined) return end;
+  const error = `${String(params.error).replace(/\.$/, '')}. ${why}`;
+  return { ...end, nodeState: 'down', reason: { ...end.reason, params: { ...params, error } } };
 }
 
 /** A failed rollback shares its codes with a failed upgrade, and is worded differently. */

@@ -3,7 +3,7 @@ import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
-import { findCommand, findCommands } from '../../commands/attempt-commands.ts';
+import { findCommand, findCommands, whyLeftDown } from '../../commands/attempt-commands.ts';
 import type { QueuedCommand } from '../../commands/command-store.ts';
 import { type Db, databaseNow, inTransaction } from '../../db/database.ts';
 import { appendEvent, nodeSubject } from '../../events/append-event.ts';
@@ -34,8 +34,11 @@ export const ROW_DECIDES_MARGIN_MS = 300_000;
 async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise<Map<string, Reason>> {
   const refs = attempts.map(({ ref }) => ref);
   const validations = await findValidations(tx, refs);
+  const stopped = attempts.filter(({ row }) => row.left_stopped).map(({ ref }) => ref);
+  const commands = stopped.length === 0 ? null : await findCommands(tx, stopped, 'UPGRADE');
   const reasonOf = ({ row }: Attempt): Reason => {
-    if (row.left_stopped) return reason('left_stopped');
+    const why = whyLeftDown(commands?.get(row.node_id) ?? null);
+    if (row.left_stopped) return reason('left_stopped', why ? { why } : {});
     const validation = validations.get(row.node_id);
     if (row.host_rollout_ids?.includes(row.rollout_id) === false) return reason('other_components_changed');
     if (!validation) return reason('validation_skipped');

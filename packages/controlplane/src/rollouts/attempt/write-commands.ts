@@ -17,6 +17,7 @@ import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../release
 import { loadForksOfNodes } from '../snapshot/load-fork-positions.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
+import { loadIfDown } from './if-down.ts';
 
 const RESTORE_ON_WIRE = {
   required: DataRestore.REQUIRED,
@@ -67,6 +68,7 @@ export async function writeCommands(
   const changes = operation === 'UPGRADE' ? await changesFor(tx, sources, rollout, rows) : null;
   const lastWritten = await lastWrittenChecksums(tx, nodeIds, rollout.binary_name);
   const forks = await loadForksOfNodes(tx, rollout, nodeIds);
+  const ifDown = operation === 'UPGRADE' ? await loadIfDown(tx, rollout, nodeIds) : null;
   const hooks = await hooksOfRollbacks(tx, rollout, rows);
   // The payloads of most nodes differ only in the attempt's id, and building one takes longer than storing it.
   const built = new Map<string, Buffer>();
@@ -79,6 +81,7 @@ export async function writeCommands(
       ...(changes?.get(nodeId) ?? { configs: [] }),
       lastWritten: lastWritten.get(nodeId) ?? {},
       rollbackHooks: hooks.get(nodeId) ?? [],
+      ...(ifDown && { ifDown: ifDown(row) }),
       fork: forks.get(nodeId) ?? null,
     };
     const key = own.configs.length > 0 ? nodeId : JSON.stringify([own, PAYLOAD_COLUMNS.map((column) => row[column])]);

@@ -2,6 +2,7 @@ import { optionsOf } from '@hoodcloud/contracts/http/rollout-options';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { type Db, json } from '../../db/database.ts';
 import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
+import { loadDownValidators } from '../../nodes/down-validators.ts';
 import { noteSeen } from '../release/release-trust.ts';
 import { batchOrderOf } from '../store/batch-order-of.ts';
 import { insertRolloutRow } from '../store/rollout-row.ts';
@@ -36,6 +37,9 @@ export async function insertRollout(
   if (binary_name === null || target_version === null || target_binary_url === null || manifest_content_hash === null) {
     throw new Error('a rollout without target passed the rules');
   }
+  // Nobody reads the plan of an automatic rollout, and a group's later component may be created long after its plan.
+  const isPlanned = !actor.startsWith('system:') && (!group?.componentIndex || group.leaderId !== undefined);
+  const down = isPlanned ? await loadDownValidators(tx, request.chain_profile_id, binary_name) : [];
   await insertRolloutRow(tx, {
     id,
     name: request.name ?? null,
@@ -81,6 +85,7 @@ export async function insertRollout(
     config_changes: json(draft.configChanges),
     manifest_content_hash,
     node_ids: request.node_ids ?? null,
+    down_validators: down.map((node) => node.id),
     yielded,
     created_by: actor,
   });

@@ -10,6 +10,7 @@ import {
   type HealthProbes,
   HookPoint,
   HookSchema,
+  IfDown,
   LinkPolicy,
   Operation,
   SignaturePolicySchema,
@@ -195,6 +196,7 @@ interface CommandInput extends CommandSettings {
   readonly operation: AgentOperation | StagingOperation;
   readonly rollout: CommandRollout;
   readonly row: CommandNode;
+  readonly ifDown?: IfDown;
   readonly configs: readonly CommandConfig[];
   /** By path: the `sha256:<hex>` of the file that a rollout last wrote. */
   readonly lastWritten: Readonly<Record<string, string>>;
@@ -253,6 +255,7 @@ export function upgradePayload(input: CommandInput): Buffer {
     ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
     ...(checkpoint && { checkpoint: { ...checkpoint, timeoutMs } }),
     restoreData: input.restoreData ?? DataRestore.UNSPECIFIED,
+    ifDown: input.ifDown ?? IfDown.UNSPECIFIED,
     prefetch: input.prefetch ?? false,
     ...(input.activation && { activation: input.activation }),
     // A request may override the manifest's `drift`.

@@ -132,6 +132,8 @@ async function loadFailedVersions(
     .where('n.error_code', 'is distinct from', 'client_mismatch')
     .where('n.error_code', 'is distinct from', 'agent_outdated')
     .where('n.error_code', 'is distinct from', 'observe_only')
+    .where('n.error_code', 'is distinct from', 'node_down')
+    .where('n.error_code', 'is distinct from', 'duplicate_key')
     // A fork's release fails when it is installed early, and a node that is left out of its fork halts.
     .$if((query.activation ?? 'rollout') !== 'rollout', (select) => select.where('r.start_at_height', 'is not', null))
     // While the chain is still halted at the failed fork, another attempt cannot do any harm.

@@ -1,0 +1,83 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { validatorWarnings } from '../plans/validator-warnings.ts';
+import { eventually } from '../testing/gateway/eventually.ts';
+import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
+import { componentReport } from '../testing/gateway/wire-agent.ts';
+
+let fixture: GatewayFixture;
+let address: string;
+beforeAll(async () => {
+  fixture = await GatewayFixture.create();
+  ({ address } = await fixture.gateway());
+});
+afterAll(() => fixture.dispose());
+
+const CURRENT = { capabilities: ['start_rules'] };
+const signing = (ids: string[]) =>
+  componentReport({ signing: { unit: 'block', keys: { identity: 'AA', count: 1 }, localKeys: { ids } } });
+const down = (crashed: boolean) => componentReport({ active: false, crashed, mainPid: 0, runningChecksum: '' });
+
+/** A validator has crashed, and its standby runs with these local keys. */
+async function failover(keys: string[]) {
+  const chain = randomUUID();
+  const join = async (name: string) => {
+    const node = await fixture.joinedNode({
+      name: `${name}-${chain}`,
+      chain_profile_id: chain,
+      node_type: 'validator',
+    });
+    const agent = await fixture.agent(address, node.credential, CURRENT);
+    const stored = () =>
+      fixture.db.selectFrom('node_heartbeats').select('id').where('node_id', '=', node.nodeId).execute();
+    const report = async (component) => {
+      const { length } = await stored();
+      agent.heartbeat(component);
+      await eventually(async () => expect(await stored()).toHaveLength(length + 1));
+    };
+    const bans = () => agent.heard.findLast(({ message }) => message.case === 'startRules')?.message.value.bans;
+    return { ...node, report, bans };
+  };
+  const [old, standby] = [await join('old'), await join('standby')];
+  await old.report(signing(keys));
+  await old.report(down(true));
+  await standby.report(signing(keys));
+  const ban = { binaryName: 'cometbft', holder: `standby-${chain}`, holderRuns: true };
+  return {
+    old,
+    standby,
+    ban,
+    warnings: () => validatorWarnings(fixture.db, chain, 'cometbft', [old.nodeId, standby.nodeId]),
+  };
+}
+
+it('bans the old validator until its standby is stopped, and the plan says so', async () => {
+  const { old, standby, ban, warnings } = await failover(['AA']);
+  await eventually(() => expect([old.bans(), standby.bans()]).toMatchObject([[ban], []]));
+  expect(await warnings()).toEqual([expect.stringMatching(/^standby-.* has loaded the same validator key as old-/)]);
+  await standby.report(down(false));
+  await eventually(() => expect(old.bans()).toEqual([]));
+});
+
+it('welcomes a returning host with its ban', async () => {
+  const { old, ban } = await failover(['AA']);
+  await eventually(() => expect(old.bans()).toHaveLength(1));
+  const back = await fixture.agent(address, old.credential, { ...CURRENT, components: [down(false)] });
+  expect((await back.welcome()).startRules).toMatchObject({ validator: true, bans: [ban] });
+});
+
+it.each(['UPGRADE', 'COMPENSATE'] as const)('sends no %s to a banned agent that knows no bans', async (operation) => {
+  const { old } = await failover(['AA']);
+  await eventually(() => expect(old.bans()).toHaveLength(1));
+  const outdated = await fixture.agent(address, old.credential, { capabilities: [], components: [down(true)] });
+  const { commandId } = await fixture.command(old.nodeId, { operation, payload: { binaryName: 'cometbft' } });
+  await eventually(async () => expect(await fixture.commandRow(commandId)).toMatchObject({ outcome: 'refused' }));
+  expect(outdated.commands()).toEqual([]);
+});
+
+it('only names a crashed validator that shares a remote signer', async () => {
+  const { warnings } = await failover([]);
+  expect(await warnings()).toEqual([
+    expect.stringMatching(/^Down: old-\S+ A validator that has crashed will be started/),
+  ]);
+});

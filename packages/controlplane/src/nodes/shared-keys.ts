@@ -1,0 +1,73 @@
+import { type KeyHolder, type StartBan, startBanOf } from '@hoodcloud/domain/guards/start-ban';
+import { isRecovering } from '@hoodcloud/domain/node/silence';
+import { sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import { OFFLINE_AFTER_MS, silenceCountsFrom } from './liveness.ts';
+
+/** Local keys that several nodes of one chain had when they last ran. Nodes that share a remote signer have none. */
+export interface SharedKeys {
+  /** The first of them. */
+  readonly key: string;
+  readonly count: number;
+  /** In the order of their node ids. */
+  readonly holders: readonly KeyHolder[];
+}
+
+/** @param chain omitted: all chains */
+export async function loadSharedKeys(db: Db, chain?: string): Promise<SharedKeys[]> {
+  // Sentries that were copied from one image share a key that is no validator's.
+  const { rows } = await sql<{ members: string[]; key: string; count: number }>`
+    select members, min(key) as key, count(*)::int as count
+      from (select k.key, array_agg(distinct n.id || ' ' || c.binary_name) as members
+              from node_components c join nodes n on n.id = c.node_id, unnest(c.local_keys) as k(key)
+             where n.state not in ('terminating', 'terminated') and c.local_keys is not null
+               and ${chain === undefined ? sql`true` : sql`n.chain_profile_id = ${chain}`}
+             group by n.chain_profile_id, k.key
+            having count(distinct n.id) > 1
+               and bool_or(n.node_type = 'validator' or n.signing ->> 'standing' <> 'inactive')) shared
+     group by members`.execute(db);
+  if (rows.length === 0) return [];
+  const holders = await loadHolders(
+    db,
+    rows.flatMap(({ members }) => members.map((one) => one.slice(0, one.indexOf(' ')))),
+  );
+  return rows.map(({ members, ...keys }) => ({ ...keys, holders: members.flatMap((one) => holders.get(one) ?? []) }));
+}
+
+async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
+  const { rows } = await sql<KeyHolder>`
+    select n.id as "nodeId", n.name, c.binary_name as "binaryName",
+           case when c.keys_loaded_at = c.updated_at then 'loaded'
+                when c.active or n.state = 'maintenance' then 'starting'
+                when c.crashed then 'crashed' else 'stopped' end as state,
+           c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000}) as "isReporting",
+           coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt"
+      from nodes n join node_components c on c.node_id = n.id
+     where n.id = any(${[...nodeIds]}::uuid[])`.execute(db);
+  const now = new Date();
+  const isOutage = isRecovering(await silenceCountsFrom(db, now), now.getTime());
+  // After an outage of the control plane, a silent node probably still runs, but its last report proves nothing new.
+  const presumed = (row: KeyHolder): KeyHolder =>
+    isOutage && !row.isReporting && row.state === 'loaded' ? { ...row, state: 'starting', isReporting: true } : row;
+  return new Map(rows.map((row) => [`${row.nodeId} ${row.binaryName}`, presumed(row)]));
+}
+
+export interface HolderBan extends StartBan {
+  readonly own: KeyHolder;
+}
+
+/** By node id, for every node that shares a key: its components that must not be started, the firmest ban first. */
+export function startBansOf(shared: readonly SharedKeys[]): Map<string, HolderBan[]> {
+  const bans = new Map<string, HolderBan[]>();
+  for (const { holders } of shared) {
+    for (const own of holders) {
+      const ban = startBanOf(own, holders);
+      const all = [...(bans.get(own.nodeId) ?? []), ...(ban ? [{ ...ban, own }] : [])];
+      bans.set(
+        own.nodeId,
+        all.sort((a, b) => Number(b.holderRuns) - Number(a.holderRuns)),
+      );
+    }
+  }
+  return bans;
+}
