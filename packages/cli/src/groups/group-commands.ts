@@ -5,6 +5,7 @@ import type {
   RolloutGroupStatusView,
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
+import type { DowngradeView } from '@hoodcloud/contracts/http/rollout-plan';
 import { ROLLOUT_GROUP_STATUSES } from '@hoodcloud/domain/state/rollout-group-status';
 import { type Command, Option } from 'commander';
 import { allPages } from '../api/api-client.ts';
@@ -12,9 +13,11 @@ import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { helpText } from '../command/help.ts';
 import { duration } from '../command/option-values.ts';
+import { canAsk, confirm } from '../command/questions.ts';
 import { commandWithId } from '../command/subcommands.ts';
+import { CliError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
-import { confirmDowngrades, YES_TO_DOWNGRADE } from '../rollouts/start-rollout.ts';
+import { confirmDowngrades } from '../rollouts/start-rollout.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 import { addGroupControlCommands, startGroup } from './group-control-commands.ts';
 import { failureText } from './group-nodes.ts';
@@ -58,6 +61,7 @@ group.yaml:
 interface CreateFlags extends GroupFlags {
   readonly start?: boolean;
   readonly watch?: boolean;
+  readonly yes?: boolean;
 }
 
 /** `hoodctl group …` */
@@ -75,10 +79,10 @@ export function addGroupCommands(program: Command, act: Act): void {
     .action(act<GroupFlags>(plan));
   withGroupOptions(group.command('create'))
     .description('create a group')
-    .option('--start', 'start it immediately')
+    .option('--start', 'start it; at a terminal, show the plan and ask first')
     .option('--watch', 'with --start: watch the progress')
     .addHelpText('after', helpText(CREATE_AFTER, '\n  $ hoodctl group create -f group.yaml --start --watch'))
-    .option(...YES_TO_DOWNGRADE)
+    .option('-y, --yes', 'do not ask before a start or a downgrade')
     .action(act<CreateFlags>(create));
   group
     .command('list')
@@ -112,20 +116,29 @@ async function plan(io: CommandIo, _: readonly string[], flags: GroupFlags): Pro
 
 async function create(io: CommandIo, _: readonly string[], flags: CreateFlags): Promise<ExitCode | undefined> {
   const request = await groupRequest(io, flags);
-  await confirmDowngrades(
-    io,
-    flags,
-    async () => {
-      const { components } = await io.api.post<RolloutGroupPlanView>(PATHS.groups, request, { dry_run: true });
-      return components.flatMap((component) => component.plan.downgrades ?? []);
-    },
-    'hoodctl group plan --help',
-  );
+  const loadPlan = (): Promise<RolloutGroupPlanView> => io.api.post(PATHS.groups, request, { dry_run: true });
+  // Scripts have always started a group without being asked.
+  if (flags.start && canAsk(io)) await reviewStart(io, await loadPlan(), flags);
+  else await confirmDowngrades(io, flags, async () => downgradesOf(await loadPlan()), 'hoodctl group plan --help');
   const created = await io.api.post<RolloutGroupDetail>(PATHS.groups, request);
   if (flags.start) return startGroup(io, created.id, flags.watch === true);
   io.answer(created, (group) => renderGroup(group, io.context.now()));
   io.remark(`Created but not started. Next: hoodctl group ${created.stage ? 'stage' : 'start'} ${created.id} --watch`);
   return undefined;
+}
+
+function downgradesOf({ components }: RolloutGroupPlanView): DowngradeView[] {
+  return components.flatMap((component) => component.plan.downgrades ?? []);
+}
+
+/** Shows the plan and asks. @throws CliError unless the answer is yes */
+async function reviewStart(io: CommandIo, planned: RolloutGroupPlanView, { yes }: CreateFlags): Promise<void> {
+  // Creating the group reports what is invalid.
+  if (planned.violations.length > 0) return;
+  io.print(renderGroupPlan(planned));
+  const question = downgradesOf(planned).length > 0 ? 'Start the group, with its downgrade?' : 'Start the group?';
+  if (yes || (await confirm(io, question))) return;
+  throw new CliError('Not started.', { exitCode: groupPlanExitCode(planned), next: 'repeat the command with --yes' });
 }
 
 async function list(io: CommandIo, _: readonly string[], flags: { chain?: string; status?: string }): Promise<void> {

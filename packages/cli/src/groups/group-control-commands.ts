@@ -1,8 +1,8 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-groups';
 import type { Command } from 'commander';
-import { resolveGroupId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { idToChange } from '../command/id-to-change.ts';
 import { wholeNumber } from '../command/option-values.ts';
 import { type ActionFlags, actionCommand } from '../command/subcommands.ts';
 import type { ExitCode } from '../core/exit-code.ts';
@@ -35,7 +35,7 @@ export function addGroupControlCommands(group: Command, act: Act): void {
     }
     command.action(
       act<ControlFlags>(async (io, [given = ''], flags) =>
-        orderOf(io, name, await resolveGroupId(io.api, given), flags),
+        orderOf(io, name, await idToChange(io, 'group', given, name), flags),
       ),
     );
   }

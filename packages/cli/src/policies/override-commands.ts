@@ -5,6 +5,7 @@ import { renderAge } from '@hoodcloud/domain/time/duration-text';
 import type { Command } from 'commander';
 import { resolveRolloutId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { idToChange } from '../command/id-to-change.ts';
 import { duration } from '../command/option-values.ts';
 import { commandWithId } from '../command/subcommands.ts';
 import { renderTable } from '../output/table.ts';
@@ -38,7 +39,7 @@ async function override(
     reason,
     ...(ms !== undefined && { expires_in_seconds: Math.round(ms / 1000) }),
   };
-  const id = await resolveRolloutId(io.api, given);
+  const id = await idToChange(io, 'rollout', given, 'override');
   const answer = await io.api.post<RolloutOverrides>(PATHS.rolloutOverrides(id), body, { dry_run: dryRun });
   if (dryRun) io.remark('It is allowed now; nothing was changed.');
   else io.answer(answer, (found) => renderOverrides(found, io.context.now()));

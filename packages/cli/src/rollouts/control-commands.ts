@@ -6,8 +6,9 @@ import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import type { ReasonCode } from '@hoodcloud/domain/reasons/reasons';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Command } from 'commander';
-import { resolveRolloutId, resolveRolloutNodeId } from '../api/resolve-id.ts';
+import { resolveRolloutNodeId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
+import { idToChange } from '../command/id-to-change.ts';
 import { type ActionFlags, actionCommand } from '../command/subcommands.ts';
 import type { ExitCode } from '../core/exit-code.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
@@ -85,7 +86,7 @@ async function order(
   flags: ControlFlags,
 ): Promise<ExitCode | undefined> {
   const { reason, dryRun, watch } = flags;
-  const id = await resolveRolloutId(io.api, given);
+  const id = await idToChange(io, 'rollout', given, control.name);
   const path = control.forNode
     ? PATHS.rolloutNodeControl(id, await resolveRolloutNodeId(io.api, id, node), control.name)
     : PATHS.rolloutControl(id, control.name);

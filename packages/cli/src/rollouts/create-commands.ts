@@ -4,9 +4,9 @@ import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { CreateRolloutInput } from '@hoodcloud/contracts/http/rollout-requests';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { Command } from 'commander';
-import { resolveRolloutId } from '../api/resolve-id.ts';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { helpText } from '../command/help.ts';
+import { idToChange } from '../command/id-to-change.ts';
 import { duration } from '../command/option-values.ts';
 import { canAsk } from '../command/questions.ts';
 import { actionCommand } from '../command/subcommands.ts';
@@ -96,7 +96,7 @@ async function create(
 }
 
 async function start(io: CommandIo, [given = '']: readonly string[], flags: StartFlags): Promise<ExitCode | undefined> {
-  return startAndShow(io, await resolveRolloutId(io.api, given), flags);
+  return startAndShow(io, await idToChange(io, 'rollout', given, 'start'), flags);
 }
 
 /** Saves a plan and shows it; exits as `rollout plan` does. */
