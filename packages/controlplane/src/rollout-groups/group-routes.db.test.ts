@@ -97,6 +97,17 @@ describe('schedule, order and staging', () => {
     ]);
   });
 
+  it('the plan skips a node for the second component if it skips it for the first', async () => {
+    const execution = api.database.db.updateTable('node_components').where('binary_name', '=', 'execution');
+    await execution.set({ runtime_type: 'docker', artifact_kind: 'image' }).execute();
+    onTestFinished(
+      async () => void (await execution.set({ runtime_type: 'process', artifact_kind: 'file' }).execute()),
+    );
+    const second = (await plan({})).components[1]?.plan;
+    expect(second?.batches).toEqual([]);
+    expect(JSON.stringify(second)).toContain('earlier_component_skipped');
+  });
+
   it('components inherit schedule and order, unless their own settings replace them', async () => {
     const ordered = { strategy: 'canary', canary_selector: { node_types: ['validator'] }, ramp: { start: 2 } } as const;
     const component_order = [

@@ -1,7 +1,10 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { needsUpgrade } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
 import { checkGroupRules } from '@hoodcloud/domain/rollout/validation/group-rules';
 import type { Db } from '../db/database.ts';
 import { type PreparedRollout, prepareRollout, type RolloutSources } from '../rollouts/create/prepare-rollout.ts';
+import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { type ChainOwner, ownerOf } from '../rollouts/store/chain-owner.ts';
 import { type CompleteGroupRequest, type ComponentRequest, componentRequest } from './complete-request.ts';
 import { hostByHostProblems, hostsOf, onHosts } from './prepare-hosts.ts';
@@ -48,7 +51,7 @@ export async function prepareGroup(
   }
   const activeOwner = await ownerOf(db, request.chain_profile_id);
   if (activeOwner) violations.push(chainTaken(activeOwner));
-  if (!request.host_by_host) return { components, activeOwner, violations };
+  if (!request.host_by_host) return { components: inSequence(components), activeOwner, violations };
   const hosts = hostsOf(components.map(({ prepared }) => prepared));
   return {
     components: components.map((component) => ({ ...component, prepared: onHosts(component.prepared, hosts) })),
@@ -56,6 +59,24 @@ export async function prepareGroup(
     activeOwner,
     violations,
   };
+}
+
+/** A node that is skipped for one component is skipped for the later ones too. */
+function inSequence(components: readonly PreparedComponent[]): PreparedComponent[] {
+  const leftBehind = new Map<string, Reason>();
+  return components.map((component) => {
+    const nodes = component.prepared.nodes.map((node): PlannedNode => {
+      const { id, eligibility } = node;
+      const why = leftBehind.get(id);
+      if (why)
+        return eligibility.kind === 'eligible' ? { ...node, eligibility: { kind: 'skipped', reason: why } } : node;
+      if (eligibility.kind === 'skipped' && needsUpgrade(eligibility.reason.code)) {
+        leftBehind.set(id, reason('earlier_component_skipped', { binary: component.binaryName }));
+      }
+      return node;
+    });
+    return { ...component, prepared: { ...component.prepared, nodes } };
+  });
 }
 
 function brokenGroupRules(request: CompleteGroupRequest): FieldError[] {

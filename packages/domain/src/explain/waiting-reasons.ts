@@ -94,11 +94,11 @@ export const WAITING_REASONS = {
   max_in_flight_reached: { from: 'gate', next: NOTHING },
   quorum_at_risk: {
     from: 'gate',
-    next: 'Nothing if those nodes are being upgraded. Otherwise fix them, or override the quorum guard for this rollout.',
+    next: 'Nothing if those nodes are being upgraded. Otherwise fix yours, wait for other operators, or override the quorum guard for this rollout.',
   },
   voting_power_unknown: {
     from: 'gate',
-    next: 'Check that the metrics of these nodes can be read, or set their voting power manually (label voting_power).',
+    next: 'Check that the RPC port or the metrics of these nodes can be read, or set their voting power manually (label voting_power).',
   },
   disruption_budget_reached: {
     from: 'gate',
@@ -290,6 +290,7 @@ export const WAITING_REASONS = {
   node_pending_approval: { from: 'targets', next: 'Approve it (hoodctl node approve), or remove it.' },
   node_removed: { from: 'targets', next: 'Nothing. Its host can join again as a new node (hoodctl join-command).' },
   never_joined: { from: 'targets', next: 'Install the agent on its host and join it (hoodctl node join-token).' },
+  earlier_component_skipped: { from: 'targets', next: COMPONENT },
   earlier_component_failed: { from: 'targets', next: COMPONENT },
   source_version_mismatch: {
     from: 'targets',

@@ -56,8 +56,8 @@ export interface NodeEligibilityFacts extends Admission, NodePresence {
   readonly component: ComponentFacts | null;
   /** The component's version; null or omitted if none is recorded. */
   readonly version?: string | null;
-  /** An earlier component of the rollout's group that failed on this node; null or omitted if none did. */
-  readonly failedBefore?: string | null;
+  /** Why the node lacks an earlier component of the rollout's group; null or omitted if it lacks none. */
+  readonly leftBehind?: Reason | null;
   /**
    * How the component's latest upgrade to the target version failed in another rollout; null or omitted if it did not.
    */
@@ -145,7 +145,7 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
   if (pinned) return pinned;
   const features = missingFeatures(target.capabilities ?? [], node.capabilities ?? []);
   if (features !== null) return reason('agent_outdated', { features });
-  if (node.failedBefore) return reason('earlier_component_failed', { binary: node.failedBefore });
+  if (node.leftBehind) return node.leftBehind;
   if (node.failedVersion && !target.retryFailed) {
     const { rolloutId, at } = node.failedVersion;
     return reason('failed_this_version', { version: target.targetVersion, rollout: rolloutId, at: isoTime(at) });

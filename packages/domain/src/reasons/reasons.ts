@@ -84,6 +84,10 @@ export const REASONS = {
       '{binary} was not rolled back on every node, so the components before it were not rolled back{where?}: {why}',
   },
   hosts_not_rolled_back: { severity: 'critical', sentence: 'Not every host was rolled back: {why}' },
+  earlier_component_skipped: {
+    severity: 'warning',
+    sentence: 'This node is skipped for {binary}, so no later component of the group changes it.',
+  },
   earlier_component_failed: {
     severity: 'warning',
     sentence: '{binary} failed on this node, so no later component of the group changes it.',

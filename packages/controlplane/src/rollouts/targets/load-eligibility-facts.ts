@@ -8,6 +8,7 @@ import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { loadPins } from '../../nodes/node-holds.ts';
+import { loadLeftBehind } from './earlier-components.ts';
 import { loadTargetGroups, selectTargets, type TargetChoice, type TargetGroup } from './target-groups.ts';
 
 /** A rollout, as far as the facts of its nodes depend on it. */
@@ -36,7 +37,7 @@ export async function loadEligibilityFacts(
 ): Promise<TargetFacts[]> {
   const groups = await loadTargetGroups(db, query);
   if (groups.length === 0) return [];
-  const failedBefore = await loadFailedBefore(db, query.id);
+  const leftBehind = await loadLeftBehind(db, query.id);
   const pinned = groups.flatMap((group) => (group.pinned ? group.ids : []));
   const pins = pinned.length === 0 ? null : await loadPins(db, query.binary_name, pinned);
   const failedVersions = await loadFailedVersions(db, query, scheme);
@@ -68,29 +69,13 @@ export async function loadEligibilityFacts(
         platform: group.platform,
         capabilities: group.agent_capabilities,
         component: componentFacts(group, at),
-        failedBefore: failedBefore.get(nodeId) ?? null,
+        leftBehind: leftBehind.get(nodeId) ?? null,
         failedVersion: failedVersions.get(nodeId) ?? null,
         pin: pins?.get(nodeId) ?? null,
       };
     }
   }
   return nodes;
-}
-
-/** By node: the earlier component of the rollout's group that failed on it. Skipped components do not count. */
-async function loadFailedBefore(db: Db, rolloutId: string): Promise<Map<string, string>> {
-  const rows = await db
-    .selectFrom('rollouts as mine')
-    .innerJoin('rollouts as r', 'r.group_id', 'mine.group_id')
-    .innerJoin('rollout_nodes as n', 'n.rollout_id', 'r.id')
-    .select(['n.node_id', 'r.binary_name'])
-    .where('mine.id', '=', rolloutId)
-    .whereRef('r.component_index', '<', 'mine.component_index')
-    .where('mine.leader_id', 'is', null)
-    .where('r.status', '=', 'completed')
-    .where('n.status', 'in', ['failed', 'rolled_back'])
-    .execute();
-  return new Map(rows.map((row) => [row.node_id, row.binary_name]));
 }
 
 /**
