@@ -8,6 +8,7 @@ import type { BudgetFacts } from '@hoodcloud/domain/policy/disruption-budget-fac
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import type { FleetNodeFacts, RolloutNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
+import type { TestNode } from '@hoodcloud/domain/testing/snapshot-builder';
 import type { GroupWhyCase, RolloutWhyCase, WhyCase } from '@hoodcloud/domain/testing/why-case';
 import { insertGroup, insertGroupComponents } from './group-rows.ts';
 import { placeHealthHolds } from './health-hold-rows.ts';
@@ -79,7 +80,7 @@ function placed({ chain }: Placing, ask: PlacedCase['ask'], rolloutId: string | 
   };
 }
 
-async function placeNode({ db, chain, now }: Placing, nodeId: string, node: Partial<FleetNodeFacts>): Promise<string> {
+async function placeNode({ db, chain, now }: Placing, nodeId: string, node: Partial<TestNode>): Promise<string> {
   const { state = 'healthy', online = true, lastHeartbeatAt = null, quarantined = false } = node;
   const id = await insertNode(db, {
     name: nameOf(chain, nodeId),

@@ -47,6 +47,14 @@ export interface RunningProcess {
   readonly pid: number | null;
 }
 
+/** A validator's share of its chain. */
+export interface PowerReading {
+  readonly own: bigint;
+  readonly total: bigint;
+  /** By address, the power that the latest commits lack. */
+  readonly absent: Readonly<Record<string, bigint>>;
+}
+
 /** What the running process has just said. Whatever it did not say is left out. */
 export interface SigningReading {
   readonly network?: string;
@@ -55,6 +63,7 @@ export interface SigningReading {
   /** Left out while the node catches up. */
   readonly currentTurn?: number;
   readonly missableBlocks?: number;
+  readonly power?: PowerReading;
   /** The whole list, in a stable order. */
   readonly localKeys?: readonly string[];
   /** Why a part is missing. */

@@ -65,7 +65,9 @@ export class ValidatorRpcServer {
       case 'validators': {
         const [all, size] = [this.#setAt(height), Math.min(Number(params.per_page ?? 30), 100)];
         const page = all.slice((Number(params.page ?? 1) - 1) * size).slice(0, size);
-        return page.length === 0 ? null : { validators: page.map((address) => ({ address })), total: `${all.length}` };
+        return page.length === 0
+          ? null
+          : { validators: page.map((address) => ({ address, voting_power: '10' })), total: `${all.length}` };
       }
       case 'abci_query': {
         const value = Buffer.from(this.#valueOf(params) ?? []).toString('base64') || null;

@@ -348,7 +348,7 @@ export const chainProfileSchema = z.strictObject({
   quorum: chainQuorumSchema
     .optional()
     .describe(
-      'Limits how much voting power rollouts take down at once, except at a fork. If omitted, there is no limit.',
+      'Limits how much voting power rollouts take down at once, except at a fork. A CometBFT chain needs no setting, unless its plans say that the guard is off.',
     ),
   watch: profileWatchSchema.optional().describe('Where upcoming upgrades of this chain are looked for.'),
 });

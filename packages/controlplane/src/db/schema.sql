@@ -522,6 +522,8 @@ create table nodes (
   moved_out_at timestamp with time zone,
   agent_version text,
   agent_checksum text,
+  voting_key text,
+  reported_power jsonb,
   constraint nodes_name_key UNIQUE (name),
   constraint nodes_pkey PRIMARY KEY (id),
   constraint nodes_application_health_check CHECK (((application_health)::text = ANY ((ARRAY['ok'::character varying, 'degraded'::character varying, 'critical'::character varying, 'unknown'::character varying])::text[]))),
@@ -530,6 +532,7 @@ create table nodes (
   constraint nodes_sync_status_check CHECK (((sync_status)::text = ANY ((ARRAY['synced'::character varying, 'syncing'::character varying, 'stalled'::character varying, 'unknown'::character varying])::text[])))
 );
 CREATE INDEX nodes_by_chain ON public.nodes USING btree (chain_profile_id, name);
+CREATE INDEX nodes_with_voting_key ON public.nodes USING btree (chain_profile_id) WHERE (voting_key IS NOT NULL);
 
 create table notification_channels (
   name character varying(50) not null,
@@ -949,6 +952,11 @@ create table stored_files (
 );
 CREATE UNIQUE INDEX one_fetch_per_origin ON public.stored_files USING btree (checksum, origin) WHERE (origin IS NOT NULL);
 CREATE UNIQUE INDEX one_upload_per_checksum ON public.stored_files USING btree (checksum) WHERE ((origin IS NULL) AND (state = 'complete'::text));
+
+create table unguarded_chains (
+  chain_profile_id text not null,
+  constraint unguarded_chains_pkey PRIMARY KEY (chain_profile_id)
+);
 
 create table upcoming_rollouts (
   rollout_id uuid not null,

@@ -27,6 +27,7 @@ import {
   writeNodes,
 } from './heartbeat-rows.ts';
 import { loadWitnesses } from './load-witnesses.ts';
+import { votingOf } from './reported-power.ts';
 import { signingOf } from './reported-signing.ts';
 
 /** A heartbeat as a gateway received it. */
@@ -104,6 +105,7 @@ function readOne(heartbeat: ReceivedHeartbeat, nodes: ReadonlyMap<string, NodeRo
   node.applyReference(referenceHeightOf(heartbeat, seen));
   node.applyEvaluation(seen, heartbeat.clockSkewMs);
   node.power = chain?.evaluate.power(heartbeat.components) ?? node.power;
+  node.voting = votingOf(heartbeat.components, node.now) ?? node.voting;
   return { heartbeat, node, seen, own: { height: node.height, grewAt: node.heightGrewAt } };
 }
 

@@ -6,6 +6,7 @@ import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
 import { writeNodeReadings } from '../nodes/node-readings.ts';
 import type { Evaluation, ReportedPower } from './chain-evaluator.ts';
+import type { VotingReading } from './reported-power.ts';
 
 const MAX_INT4 = 2_147_483_647;
 
@@ -36,6 +37,7 @@ export class NodeRow {
   evaluation: Evaluation | null = null;
   clockSkewMs: number | null = null;
   power: ReportedPower = { own: null, total: null };
+  voting: VotingReading | null = null;
 
   constructor(row: Omit<LockedNode, 'session_id'>) {
     this.id = row.id;
@@ -118,6 +120,8 @@ export async function writeNodes(tx: Db, nodes: readonly NodeRow[]): Promise<voi
     clock_skew_ms: node.clockSkewMs,
     voting_power: node.power.own,
     chain_power: node.power.total,
+    voting_key: node.voting?.key ?? null,
+    reported_power: node.voting?.report ?? null,
     signing: node.signing,
   }));
   await writeNodeReadings(tx, rows);

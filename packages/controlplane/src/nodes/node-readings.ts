@@ -1,4 +1,5 @@
 import type { NodeDuty } from '@hoodcloud/domain/node/node-duty';
+import type { PowerReport } from '@hoodcloud/domain/policy/count-quorum';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -16,6 +17,8 @@ interface NodeReading {
   readonly clock_skew_ms: number | null;
   readonly voting_power: number | string | null;
   readonly chain_power: number | string | null;
+  readonly voting_key: string | null;
+  readonly reported_power: PowerReport | null;
   readonly signing: Signing | null;
 }
 
@@ -31,12 +34,14 @@ export async function writeNodeReadings(tx: Db, rows: readonly NodeReading[]): P
            voting_power = coalesce(h.voting_power, n.voting_power), chain_power = coalesce(h.chain_power, n.chain_power),
            voting_power_at = case when coalesce(h.voting_power, h.chain_power) is null then n.voting_power_at
                                   else clock_timestamp() end,
+           reported_power = coalesce(h.reported_power, n.reported_power),
+           voting_key = case when h.reported_power is null then n.voting_key else h.voting_key end,
            signing = h.signing,
            signed_at = case when h.signing ->> 'status' = 'signing' then clock_timestamp() else n.signed_at end,
            updated_at = clock_timestamp()
       from jsonb_to_recordset(${storableJson(rows)}::jsonb) as h(id uuid, application_health text, sync_status text,
            height bigint, height_grew_at float8, clock_skew_ms int, voting_power bigint, chain_power bigint,
-           reference_height bigint, reference_grew_at float8, signing jsonb)
+           reference_height bigint, reference_grew_at float8, signing jsonb, voting_key text, reported_power jsonb)
      where n.id = h.id`.execute(tx);
 }
 

@@ -18,7 +18,7 @@ import { fixedZoneWarnings } from '@hoodcloud/domain/time/time-zone';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
-import { claimWarnings, forkWarnings, haltQuorumWarnings } from '../rollouts/create/fork-checks.ts';
+import { claimWarnings, forkWarnings } from '../rollouts/create/fork-checks.ts';
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
 import { loadTrust } from '../rollouts/release/release-trust.ts';
@@ -26,6 +26,7 @@ import { readUpcoming } from '../upcoming/read-upcoming.ts';
 import { readAnnouncements } from '../upcoming/store/announcements.ts';
 import { earlierRollbackWarnings } from './earlier-rollback.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
+import { quorumWarnings } from './quorum-warnings.ts';
 import { templateWarnings } from './template-warnings.ts';
 
 /**
@@ -64,7 +65,7 @@ export async function planWarnings(
     ...(await otherClientWarnings(db, prepared)),
     ...(await deadlineWarnings(db, view)),
     ...claimWarnings(prepared.claim, draft),
-    ...haltQuorumWarnings(draft, prepared),
+    ...quorumWarnings(prepared, view.batches),
     ...templateWarnings(draft.configChanges),
     ...sentryWarnings(prepared),
     ...lateWarnings(prepared),
@@ -230,12 +231,7 @@ function risks(
 ): string[] {
   const found: string[] = [];
   for (const { measure, zone, batch_index, down, total } of plan.shares) {
-    if (!endangersQuorum({ down, of: total })) continue;
-    if (measure === 'power') {
-      const held = 'the quorum guard will delay some of its nodes.';
-      found.push(`Batch ${batch_index + 1} is ${Math.ceil((100 * down) / total)} % of the voting power: ${held}`);
-      continue;
-    }
+    if (measure === 'power' || !endangersQuorum({ down, of: total })) continue;
     const where = zone === null ? 'of this chain and type' : `in zone ${zone}`;
     const share = Math.round((100 * down) / total);
     found.push(`Batch ${batch_index + 1} takes ${down} of ${total} nodes ${where} down at once (${share} %).`);

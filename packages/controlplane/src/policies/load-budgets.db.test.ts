@@ -37,11 +37,12 @@ it('counts a zone over all chains: nodes in flight, offline, unhealthy or down, 
   const budgets = await loadBudgets(db, { chain_profile_id: 'testchain', node_type: 'validator' }, new Date());
   expect(budgets.map(({ name }) => name)).toEqual(['north', 'zones']);
   const [north, zones] = budgets;
-  expect(north?.groups.get('')).toEqual({ members: 4, unavailable: 3, names: ['behind', 'ill', 'silent'] });
+  expect(north?.groups.get('')).toEqual({ members: 4, unavailable: 3, down: 1, names: ['behind', 'ill', 'silent'] });
   expect(zones).toMatchObject({ per: 'zone', maxUnavailable: '25%' });
   expect([...(zones?.groups ?? [])]).toEqual([
-    ['north', { members: 6, unavailable: 5, names: ['behind', 'dead', 'flying', 'ill', 'silent'] }],
-    ['south', { members: 1, unavailable: 0, names: [] }],
+    ['', { members: 1, unavailable: 1, down: 1, names: ['nowhere'] }],
+    ['north', { members: 6, unavailable: 5, down: 3, names: ['behind', 'dead', 'flying', 'ill', 'silent'] }],
+    ['south', { members: 1, unavailable: 0, down: 0, names: [] }],
   ]);
 });
 
@@ -56,8 +57,8 @@ it('counts 10,000 nodes in the database within milliseconds', async () => {
     ({ name }) => name === 'racks',
   );
   const tookMs = performance.now() - began;
-  expect(racks?.groups.size).toBe(100);
-  expect(racks?.groups.get('7')).toEqual({ members: 100, unavailable: 0, names: [] });
+  expect(racks?.groups.size).toBe(101);
+  expect(racks?.groups.get('7')).toEqual({ members: 100, unavailable: 0, down: 0, names: [] });
   // generous for a machine under load; measured 25 ms for both budgets
   expect(tookMs).toBeLessThan(2_000);
 });

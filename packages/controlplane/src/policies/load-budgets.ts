@@ -1,12 +1,12 @@
 import type { DisruptionBudget } from '@hoodcloud/contracts/policies/policy-specs';
-import { type NamedNodeTypes, nodeTypesOf, SENTRY, spansNodeTypes } from '@hoodcloud/domain/node/node-types';
+import { hasNodeType, type NamedNodeTypes, nodeTypesOf, SENTRY } from '@hoodcloud/domain/node/node-types';
 import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadPolicies } from './load-policies.ts';
-import { FLYING, isUnavailable } from './unavailable-nodes.ts';
+import { FLYING, isDown, isUnavailable } from './unavailable-nodes.ts';
 
 /** How many names of unavailable nodes are loaded per group; reasons list no more than this. */
 const MOST_NAMES = 6;
@@ -29,7 +29,7 @@ export async function loadBudgets(
   const { chain_profile_id: chainProfileId } = rollout;
   // A fork halts every sentry anyway.
   const isFork = (rollout.activation ?? 'rollout') !== 'rollout' && rollout.direction === 'upgrade';
-  const builtIn = !isFork && spansNodeTypes(nodeTypesOf(rollout)) ? [sentryBudget(chainProfileId)] : [];
+  const builtIn = !isFork && hasNodeType(nodeTypesOf(rollout), SENTRY) ? [sentryBudget(chainProfileId)] : [];
   const budgets = [...(await loadPolicies(db, 'disruption_budget')), ...builtIn];
   const facts: BudgetFacts[] = [];
   for (const { name, spec } of budgets) {
@@ -38,13 +38,14 @@ export async function loadBudgets(
     const group = onlyFor && budgetGroupOf({ scope: spec.scope, per }, onlyFor);
     if (group === null) continue;
     const groups = await countGroups(db, spec, now, group);
-    facts.push({ name, scope: spec.scope, per, maxUnavailable: spec.max_unavailable, groups });
+    const isBuiltIn = builtIn.some((one) => one.spec === spec);
+    facts.push({ name, isBuiltIn, scope: spec.scope, per, maxUnavailable: spec.max_unavailable, groups });
   }
   return facts;
 }
 
-/** A validator behind sentries has no other peers, so a rollout over several node types never takes them all. */
-function sentryBudget(chain: string): { name: string; spec: DisruptionBudget } {
+/** A validator behind sentries has no other peers, so a rollout never takes them all. */
+export function sentryBudget(chain: string): { name: string; spec: DisruptionBudget } {
   return {
     name: 'half-of-the-sentries',
     spec: { scope: { chains: [chain], node_types: [SENTRY] }, max_unavailable: '50%' },
@@ -55,6 +56,7 @@ interface GroupRow {
   readonly value: string;
   readonly members: number;
   readonly unavailable: number;
+  readonly down: number;
   readonly names: string[] | null;
 }
 
@@ -64,18 +66,17 @@ async function countGroups(
   now: Date,
   only: string | undefined,
 ): Promise<Map<string, BudgetGroup>> {
-  const value = per === undefined ? sql`''` : sql`n.labels->>${per}`;
+  const value = per === undefined ? sql`''` : sql`coalesce(n.labels->>${per}, '')`;
   const { rows } = await sql<GroupRow>`
     select value, count(*)::int as members, count(*) filter (where unavailable)::int as unavailable,
+           count(*) filter (where down)::int as down,
            (array_agg(name order by name) filter (where unavailable))[1:${sql.lit(MOST_NAMES)}] as names
-      from (select ${value} as value, n.name, ${isUnavailable(now)} as unavailable
+      from (select ${value} as value, n.name, ${isUnavailable(now)} as unavailable, ${isDown(now)} as down
               from nodes n ${FLYING}
              where n.state <> all(${[...NO_MEMBER_STATES]}::text[]) and ${inScope(scope)}) member
-     where ${only === undefined ? sql`value is not null` : sql`value = ${only}`}
-     group by value`.execute(db);
-  return new Map(
-    rows.map(({ value: key, members, unavailable, names }) => [key, { members, unavailable, names: names ?? [] }]),
-  );
+     where ${only === undefined ? sql`true` : sql`value = ${only}`}
+     group by value order by value`.execute(db);
+  return new Map(rows.map(({ value: key, names, ...counts }) => [key, { ...counts, names: names ?? [] }]));
 }
 
 /** The SQL equivalent of the domain's `covers`. */

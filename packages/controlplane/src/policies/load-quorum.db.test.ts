@@ -11,6 +11,7 @@ beforeAll(async () => {
 afterAll(() => database.dispose());
 
 const RULE = { limit: { numerator: 1n, denominator: 3n }, nodeTypes: ['validator'] };
+const SETTINGS = { quorum: async () => RULE, maxBlockIntervalMs: async () => null };
 
 it('sums the power that is down, prefers manual values to metrics, and uses the last reported total', async () => {
   const { db } = database;
@@ -32,7 +33,7 @@ it('sums the power that is down, prefers manual values to metrics, and uses the 
   await insertNode(db, { name: 'full', node_type: 'full', state: 'down' });
   await insertNode(db, { name: 'gone', state: 'terminated', ...reported(50, 90, 1_000) });
   await insertNode(db, { name: 'elsewhere', chain_profile_id: 'other', state: 'down', ...reported(50, 90, 1_000) });
-  expect(await loadQuorum(db, 'testchain', RULE, new Date())).toEqual({
+  expect(await loadQuorum(db, SETTINGS, 'testchain', new Date())).toMatchObject({
     ...RULE,
     chain: 'testchain',
     total: 100n,
@@ -40,7 +41,7 @@ it('sums the power that is down, prefers manual values to metrics, and uses the 
     names: ['by-hand', 'dead'],
     unknown: ['stale'],
   });
-  expect(await loadQuorum(db, 'nobody', RULE, new Date())).toMatchObject({ total: null, down: 0n });
+  expect(await loadQuorum(db, SETTINGS, 'nobody', new Date())).toMatchObject({ total: null, down: 0n });
 });
 
 it('does not take the total from one node that reports more than the others', async () => {
@@ -48,7 +49,7 @@ it('does not take the total from one node that reports more than the others', as
     const voting_power_at = new Date(Date.now() - ago * 1_000);
     await insertNode(database.db, { chain_profile_id: 'odd', voting_power: 20, chain_power, voting_power_at });
   }
-  expect(await loadQuorum(database.db, 'odd', RULE, new Date())).toMatchObject({ total: 100n });
+  expect(await loadQuorum(database.db, SETTINGS, 'odd', new Date())).toMatchObject({ total: 100n });
 });
 
 it('only one of four validators that start at the same moment gets through, because the chain has one lock', async () => {

@@ -1,44 +1,60 @@
-import { OFFLINE_AFTER_MS } from '@hoodcloud/domain/node/silence';
-import type { QuorumFacts, QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
+import { VALIDATOR } from '@hoodcloud/domain/node/node-types';
+import { countQuorum, type VotingNode } from '@hoodcloud/domain/policy/count-quorum';
+import { DEFAULT_QUORUM, type QuorumFacts, type QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
 import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { VOTING_POWER } from '../nodes/voting-power.ts';
-import { FLYING, isUnavailable } from './unavailable-nodes.ts';
+import { FLYING, isDown, isUnavailable } from './unavailable-nodes.ts';
 
-interface QuorumRow {
-  readonly total: string | null;
-  readonly down: string;
-  readonly names: string[] | null;
-  readonly unknown: string[] | null;
+/** What the quorum guard needs to know of a chain's profile. */
+export interface QuorumSettings {
+  /** `health.max_block_interval_seconds` in milliseconds; null when the chain has none. */
+  maxBlockIntervalMs(chainProfileId: string): Promise<number | null>;
+  /** The profile's `quorum`. Null or absent if it has none. */
+  quorum?(chainProfileId: string): Promise<QuorumRule | null>;
 }
 
-/**
- * A chain's voting power, summed in the database. The total is the median of the current reports, so that one wrong node
- * cannot open the guard. Without any it is the last one reported, or else the fleet's sum.
- */
-export async function loadQuorum(db: Db, chain: string, rule: QuorumRule, now: Date): Promise<QuorumFacts> {
-  const since = new Date(now.getTime() - OFFLINE_AFTER_MS);
-  const { rows } = await sql<QuorumRow>`
-    select coalesce(percentile_disc(0.5) within group (order by told) filter (where told > 0 and told_at > ${since}),
-                    (array_agg(told order by told_at desc) filter (where told > 0))[1], sum(power))::text as total,
-           coalesce(sum(power) filter (where unavailable), 0)::text as down,
-           array_agg(name order by name) filter (where unavailable and power > 0) as names,
-           array_agg(name order by name) filter (where unavailable and power is null
-             and node_type = any(${[...rule.nodeTypes]}::text[])) as unknown
-      from (select n.name, n.node_type, ${VOTING_POWER} as power, n.chain_power as told, n.voting_power_at as told_at,
-                   ${isUnavailable(now)} as unavailable
-              from nodes n ${FLYING}
-             where n.chain_profile_id = ${chain} and n.state <> all(${[...NO_MEMBER_STATES]}::text[])) member`.execute(
-    db,
+/** The profile's rule, or else the default if an agent has read voting power from the chain. */
+export async function loadQuorumRule(db: Db, chains: QuorumSettings, chain: string): Promise<QuorumRule | null> {
+  const configured = await chains.quorum?.(chain);
+  if (configured) return configured;
+  const { rows } = await sql<{ onlyWarns: boolean }>`
+    select exists (select from unguarded_chains where chain_profile_id = ${chain}) as "onlyWarns"
+      from nodes where chain_profile_id = ${chain} and voting_key is not null limit 1`.execute(db);
+  return rows[0] ? { ...DEFAULT_QUORUM, ...rows[0] } : null;
+}
+
+/** A chain's voting power; null if it has no quorum rule. */
+export async function loadQuorum(
+  db: Db,
+  chains: QuorumSettings,
+  chain: string,
+  now: Date,
+): Promise<QuorumFacts | null> {
+  const rule = await loadQuorumRule(db, chains, chain);
+  if (rule === null) return null;
+  const { rows } = await sql<Omit<VotingNode, 'configured'> & { configured: string | null }>`
+    select n.id, n.name, n.node_type as "nodeType", n.voting_key as key, n.reported_power as report,
+           (${VOTING_POWER})::text as configured,
+           case when n.chain_power > 0 then jsonb_build_object('total', n.chain_power::text,
+             'at', extract(epoch from n.voting_power_at) * 1000) end as "metricTotal",
+           flying.node_id is not null as "isInFlight", ${isUnavailable(now)} as "isUnavailable", ${isDown(now)} as "isDown",
+           coalesce(extract(epoch from n.last_heartbeat_at - n.height_grew_at)::float8 * 1000, 0) as "stillMs"
+      from nodes n ${FLYING}
+     where n.chain_profile_id = ${chain} and n.state <> all(${[...NO_MEMBER_STATES]}::text[])
+       and (n.voting_key is not null or n.voting_power_at is not null or n.labels->>'voting_power' is not null
+            or n.node_type = any(${[VALIDATOR, ...rule.nodeTypes]}::text[]))
+     order by n.name`.execute(db);
+  const height = await db
+    .selectFrom('chain_heights')
+    .select('grew_at')
+    .where('chain_profile_id', '=', chain)
+    .executeTakeFirst();
+  const stillMs = now.getTime() - (height?.grew_at ?? now).getTime();
+  return countQuorum(
+    { ...rule, chain, stillMs, maxBlockIntervalMs: await chains.maxBlockIntervalMs(chain) },
+    rows.map((row) => ({ ...row, configured: row.configured === null ? null : BigInt(row.configured) })),
+    now.getTime(),
   );
-  const [row] = rows;
-  return {
-    ...rule,
-    chain,
-    total: row?.total == null || BigInt(row.total) === 0n ? null : BigInt(row.total),
-    down: BigInt(row?.down ?? 0),
-    names: row?.names ?? [],
-    unknown: row?.unknown ?? [],
-  };
 }

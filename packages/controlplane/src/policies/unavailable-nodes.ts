@@ -1,4 +1,4 @@
-import { UNAVAILABLE_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
+import { DOWN_STATES, UNAVAILABLE_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { type RawBuilder, sql } from 'kysely';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 
@@ -9,7 +9,16 @@ export const FLYING = sql`
 
 /** The SQL equivalent of the domain's `isUnavailable`, for `nodes n` joined with `FLYING`. */
 export function isUnavailable(now: Date): RawBuilder<boolean> {
+  return isOut(UNAVAILABLE_STATES, now);
+}
+
+/** The same for the domain's `isDown`. */
+export function isDown(now: Date): RawBuilder<boolean> {
+  return isOut(DOWN_STATES, now);
+}
+
+function isOut(states: readonly string[], now: Date): RawBuilder<boolean> {
   const online = new Date(now.getTime() - OFFLINE_AFTER_MS);
-  return sql`(flying.node_id is not null or n.state = any(${[...UNAVAILABLE_STATES]}::text[])
+  return sql`(flying.node_id is not null or n.state = any(${[...states]}::text[])
     or n.last_heartbeat_at is null or n.last_heartbeat_at <= ${online})`;
 }

@@ -3,12 +3,13 @@ import { covers, type PolicyScope, type ScopedNode } from './policy-scope.ts';
 /** An active disruption budget, counted over the whole fleet at the time of the decision. */
 export interface BudgetFacts {
   readonly name: string;
+  readonly isBuiltIn?: boolean;
   readonly scope: PolicyScope;
   /** The label whose every value has a budget of its own; null: one budget for the whole scope. */
   readonly per: string | null;
   /** A count, or a percentage of the members such as `25%`. */
   readonly maxUnavailable: number | string;
-  /** Keyed by the value of `per`, or by '' when there is no `per`. Empty groups are omitted. */
+  /** Keyed by the value of `per`, or by '' without `per` and for nodes that lack the label. Empty groups are omitted. */
   readonly groups: ReadonlyMap<string, BudgetGroup>;
 }
 
@@ -17,7 +18,9 @@ export interface BudgetGroup {
   readonly members: number;
   /** Members that count already, this rollout's nodes in flight included (`isUnavailable`). */
   readonly unavailable: number;
-  /** Some of their names, for messages. */
+  /** Those of them that serve nothing (`isDown`). */
+  readonly down: number;
+  /** Some names of unavailable members, for messages. */
   readonly names: readonly string[];
 }
 
@@ -39,5 +42,5 @@ export function budgetLimit(maxUnavailable: number | string, members: number): B
 /** The budget's group that the node belongs to; null when the budget does not apply to it. */
 export function budgetGroupOf({ scope, per }: Pick<BudgetFacts, 'scope' | 'per'>, node: ScopedNode): string | null {
   if (!covers(scope, node)) return null;
-  return per === null ? '' : (node.labels[per] ?? null);
+  return per === null ? '' : (node.labels[per] ?? '');
 }

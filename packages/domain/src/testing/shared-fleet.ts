@@ -6,7 +6,7 @@ import { decisionContext } from '../rollout/snapshot/decision-context.ts';
 import type { FleetNodeFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { isInFlight } from '../state/node-upgrade-status.ts';
 import { RolloutWorld } from './rollout-world.ts';
-import { aNode, aRollout, aRow } from './snapshot-builder.ts';
+import { aNode, aRollout, aRow, type TestNode, votersOf } from './snapshot-builder.ts';
 
 type BudgetSpec = Omit<BudgetFacts, 'groups'>;
 
@@ -27,7 +27,7 @@ const THIRD = { numerator: 1n, denominator: 3n };
 export class SharedFleet {
   readonly worlds: readonly RolloutWorld[];
   readonly figures: LimitFigures;
-  readonly #nodes: Map<string, FleetNodeFacts>;
+  readonly #nodes: Map<string, TestNode>;
   readonly #budgets: readonly BudgetSpec[];
 
   constructor(
@@ -103,7 +103,7 @@ export class SharedFleet {
     return open;
   }
 
-  #check({ budgets, quorum }: RolloutWorld, node: FleetNodeFacts): void {
+  #check({ budgets, quorum }: RolloutWorld, node: TestNode): void {
     for (const budget of budgets) {
       const group = budget.groups.get(budgetGroupOf(budget, node) ?? '-');
       if (!group) continue;
@@ -113,6 +113,8 @@ export class SharedFleet {
       if (group.unavailable === count) this.figures.budgetReached += 1;
     }
     if (quorum === null || quorum.total === null) return;
+    // A validator that reaches the limit by itself goes alone.
+    if (!staysBelow(node.votingPower ?? 0n, quorum.total, quorum.limit) && quorum.inFlight.length === 1) return;
     if (!staysBelow(quorum.down, quorum.total, quorum.limit)) throw new Error(`quorum lost after ${node.name}`);
     if (!staysBelow(quorum.down + 1n, quorum.total, quorum.limit)) this.figures.quorumReached += 1;
   }
@@ -125,11 +127,11 @@ export class SharedFleet {
 
   #groups(budget: BudgetSpec): BudgetFacts['groups'] {
     const down = this.#unavailable();
-    const groups = new Map<string, { members: number; unavailable: number; names: string[] }>();
+    const groups = new Map<string, { members: number; unavailable: number; down: number; names: string[] }>();
     for (const node of this.#nodes.values()) {
       const value = budgetGroupOf(budget, node);
       if (value === null) continue;
-      const group = groups.get(value) ?? { members: 0, unavailable: 0, names: [] };
+      const group = groups.get(value) ?? { members: 0, unavailable: 0, down: 0, names: [] };
       groups.set(value, group);
       group.members += 1;
       if (down.has(node.nodeId)) group.unavailable += 1;
@@ -141,8 +143,23 @@ export class SharedFleet {
     const chain = this.#nodes.get(ofNode)?.chainProfileId ?? '';
     const down = this.#unavailable();
     const members = [...this.#nodes.values()].filter((node) => node.chainProfileId === chain);
-    const sum = (nodes: readonly FleetNodeFacts[]) => nodes.reduce((all, node) => all + (node.votingPower ?? 0n), 0n);
+    const sum = (nodes: readonly TestNode[]) => nodes.reduce((all, node) => all + (node.votingPower ?? 0n), 0n);
+    const flying = this.worlds.flatMap(({ rows }) => rows.filter(({ status }) => isInFlight(status)));
+    const inFlight = members
+      .filter((node) => flying.some(({ nodeId }) => nodeId === node.nodeId))
+      .map(({ name }) => name);
     const gone = sum(members.filter(({ nodeId }) => down.has(nodeId)));
-    return { chain, limit: THIRD, nodeTypes: ['validator'], total: sum(members), down: gone, names: [], unknown: [] };
+    return {
+      chain,
+      limit: THIRD,
+      nodeTypes: ['validator'],
+      total: sum(members),
+      down: gone,
+      names: [],
+      unknown: [],
+      inFlight,
+      others: 0n,
+      voters: votersOf(members),
+    };
   }
 }

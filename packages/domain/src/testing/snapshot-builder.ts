@@ -3,6 +3,7 @@ import type { BudgetFacts } from '../policy/disruption-budget-facts.ts';
 import type { QuorumFacts } from '../policy/quorum-facts.ts';
 import type { RuleOverride } from '../policy/rule-override.ts';
 import { NO_TRUST_RULES, type TrustFacts, type TrustRules } from '../release/trust-rules.ts';
+import { isUnavailable } from '../rollout/snapshot/availability.ts';
 import type {
   FleetNodeFacts,
   RolloutFacts,
@@ -82,7 +83,7 @@ export const aControl = (
   return { id, kind, actor: 'ann', reason: 'because', createdAt, nodeId: null, failuresAcknowledged: null, ...over };
 };
 
-export const aNode = (nodeId: string, over: Partial<FleetNodeFacts> = {}): FleetNodeFacts => ({
+export const aNode = (nodeId: string, over: Partial<TestNode> = {}): TestNode => ({
   nodeId,
   name: nodeId,
   chainProfileId: 'chain',
@@ -116,7 +117,7 @@ export const aBudget = ({
   per: null,
   maxUnavailable: 1,
   ...over,
-  groups: new Map([['', { members, unavailable: names.length, names }]]),
+  groups: new Map([['', { members, unavailable: names.length, down: names.length, names }]]),
 });
 
 /** A release without a signature or a date, and its chain's trust rules. */
@@ -140,7 +141,23 @@ const A_QUORUM: QuorumFacts = {
   down: 0n,
   names: [],
   unknown: [],
+  inFlight: [],
+  others: 0n,
+  voters: new Map(),
 };
+
+/** A node with its voting power, which a snapshot keeps in its quorum. */
+export type TestNode = FleetNodeFacts & { readonly votingPower?: bigint | null };
+
+/** Each node has a key of its own. */
+export function votersOf(nodes: readonly TestNode[]): QuorumFacts['voters'] {
+  return new Map(
+    nodes.map((node) => [
+      node.nodeId,
+      { key: node.nodeId, power: node.votingPower ?? null, isCounted: isUnavailable(node), isHalted: false },
+    ]),
+  );
+}
 
 export interface SnapshotParts {
   readonly rollout?: Partial<RolloutFacts>;
@@ -148,7 +165,7 @@ export interface SnapshotParts {
   readonly controls?: readonly RolloutControl[];
   readonly chain?: Partial<ChainFacts>;
   /** Fleet nodes that differ from healthy and online. */
-  readonly fleet?: readonly FleetNodeFacts[];
+  readonly fleet?: readonly TestNode[];
   readonly overrides?: readonly RuleOverride[];
   readonly windows?: RolloutSnapshot['windows'];
   readonly freezes?: RolloutSnapshot['freezes'];
@@ -183,7 +200,7 @@ export function aSnapshot(parts: SnapshotParts): RolloutSnapshot {
     freezes,
     budgets,
     trust,
-    quorum: quorum === undefined ? null : { ...A_QUORUM, ...quorum },
+    quorum: quorum === undefined ? null : { ...A_QUORUM, voters: votersOf(fleet), ...quorum },
     ...(parts.silenceCountsFrom !== undefined && { silenceCountsFrom: parts.silenceCountsFrom }),
   };
 }

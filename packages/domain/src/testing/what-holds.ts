@@ -2,10 +2,10 @@ import type { ChainFacts } from '../health/chain-height.ts';
 import type { ReasonCode } from '../reasons/reasons.ts';
 import type { StartPurpose } from '../rollout/gates/start-gate.ts';
 import type { StartGateName } from '../rollout/gates/start-gates.ts';
-import type { FleetNodeFacts, RolloutFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
+import type { RolloutFacts, RolloutNodeFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { WEEKDAYS } from '../time/weekly-window.ts';
-import { aBudget, aRelease, aRow, type SnapshotParts } from './snapshot-builder.ts';
+import { aBudget, aRelease, aRow, type SnapshotParts, type TestNode } from './snapshot-builder.ts';
 
 const SECOND = 1_000;
 const HOUR = 3_600 * SECOND;
@@ -14,7 +14,7 @@ const HOUR = 3_600 * SECOND;
 export interface HoldingFacts {
   readonly rollout?: Partial<RolloutFacts>;
   /** Of node `a`. */
-  readonly node?: Partial<FleetNodeFacts>;
+  readonly node?: Partial<TestNode>;
   readonly chain?: Partial<ChainFacts>;
   /** Rows beside `a`, none of which would start. */
   readonly others?: readonly RolloutNodeFacts[];

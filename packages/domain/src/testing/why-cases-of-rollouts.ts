@@ -112,7 +112,7 @@ export const ROLLOUT_CASES = {
       rollout: { batchSize: 2 },
       nodes: [inFlight('a'), aRow('b')],
       fleet: [aNode('a', { votingPower: 10n }), aNode('b', { votingPower: 30n })],
-      quorum: { down: 10n, names: ['a'] },
+      quorum: { down: 10n, names: ['a'], inFlight: ['a'] },
     }),
   voting_power_unknown: () => ofNode('a', { nodes: [aRow('a')], quorum: { total: null } }),
   disruption_budget_reached: () =>

@@ -1,22 +1,11 @@
-import { spawn } from 'node:child_process';
-import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { consensusViewOf } from '@hoodcloud/domain/signing/block-moment';
 import { nextProposers } from '@hoodcloud/domain/signing/proposer-rotation';
 import { ensureCometbft } from '@hoodcloud/testkit/chains/cometbft-binaries';
-import {
-  createNetwork,
-  DEFAULT_PORTS,
-  loopbackPlaces,
-  type Validator,
-} from '@hoodcloud/testkit/chains/cometbft-network';
 import { height, rpc } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { until } from '@hoodcloud/testkit/until';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { ComponentProbes } from '../../probes/component-probes.ts';
+import { startLoopbackChain } from '../../testing/loopback-chain.ts';
 import { blockWait } from './block-wait.ts';
 
 const POWERS = [170, 310, 290, 130];
@@ -24,31 +13,11 @@ const BLOCKS = 20;
 
 type Commit = { signed_header: { header: { proposer_address: string }; commit: { round: number } } };
 
-async function startChain(binary: string): Promise<Validator> {
-  const dir = await mkdtemp(join(tmpdir(), 'cometbft-moment-'));
-  onTestFinished(() => rm(dir, { recursive: true, force: true }));
-  // On a loopback address of its own, the test shares its ports with nobody.
-  const host = [127, randomInt(1, 255), randomInt(0, 255), randomInt(2, 255)].join('.');
-  const places = loopbackPlaces(4, DEFAULT_PORTS.p2pPort).map((place) => ({ ...place, host }));
-  const validators = await createNetwork({ binary, dir: join(dir, 'network'), places });
-  for (const { home } of validators) {
-    const [file, powers] = [join(home, 'config', 'genesis.json'), [...POWERS]];
-    await writeFile(
-      file,
-      (await readFile(file, 'utf8')).replaceAll('"power": "100"', () => `"power": "${powers.shift()}"`),
-    );
-    const child = spawn(binary, ['start', '--home', home], { stdio: 'ignore' });
-    const exited = once(child, 'exit');
-    onTestFinished(async () => void (child.kill('SIGKILL') && (await exited)));
-  }
-  return validators[0] as Validator;
-}
-
 it.each(['v0.38.17', 'v1.0.1'] as const)(
   'predicts the proposers of CometBFT %s with unequal powers, and waits until the validator has proposed',
   { timeout: 900_000 },
   async (release) => {
-    const { rpcUrl, address } = await startChain((await ensureCometbft(release)).path);
+    const [{ rpcUrl, address }] = await startLoopbackChain((await ensureCometbft(release)).path, POWERS);
     const commitOf = async (block: number) => {
       await until(`block ${block}`, async () => (await height(rpcUrl)) >= block);
       return ((await rpc(rpcUrl, `commit?height=${block}`)) as Commit).signed_header;

@@ -398,6 +398,8 @@ export interface NodesTable {
   moved_out_at: Date | null;
   agent_version: string | null;
   agent_checksum: string | null;
+  voting_key: string | null;
+  reported_power: unknown;
 }
 
 export interface NotificationChannelsTable {
@@ -709,6 +711,10 @@ export interface StoredFilesTable {
   kept_until: Date;
 }
 
+export interface UnguardedChainsTable {
+  chain_profile_id: string;
+}
+
 export interface UpcomingRolloutsTable {
   rollout_id: string;
   upcoming_id: string;
@@ -810,6 +816,7 @@ export interface Tables {
   stored_chain_files: StoredChainFilesTable;
   stored_file_chunks: StoredFileChunksTable;
   stored_files: StoredFilesTable;
+  unguarded_chains: UnguardedChainsTable;
   upcoming_rollouts: UpcomingRolloutsTable;
   upcoming_upgrades: UpcomingUpgradesTable;
   upgrade_announcements: UpgradeAnnouncementsTable;

@@ -1,9 +1,11 @@
 import { budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
-import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
+import { covers, type ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { selectAtStart } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { sql } from 'kysely';
 import { type Db, databaseNow } from '../../db/database.ts';
+import { sentryBudget } from '../../policies/load-budgets.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
+import { loadQuorumRule } from '../../policies/load-quorum.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
 import { scopedNodes } from '../store/batch-order-of.ts';
@@ -61,7 +63,9 @@ async function limitsOf(db: Db, chains: ChainLimits, nodes: readonly ScopedNode[
     }
   }
   for (const chain of new Set(nodes.map(({ chainProfileId }) => chainProfileId))) {
-    if (await chains.quorum?.(chain)) names.add(`quorum/${chain}`);
+    const { name, spec } = sentryBudget(chain);
+    if (nodes.some((node) => covers(spec.scope, node))) names.add(`disruption_budget/${name}/${chain}`);
+    if (await loadQuorumRule(db, chains, chain)) names.add(`quorum/${chain}`);
   }
   return [...names].sort();
 }

@@ -2,6 +2,7 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
 import { covers } from '@hoodcloud/domain/policy/policy-scope';
+import type { QuorumFacts } from '@hoodcloud/domain/policy/quorum-facts';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { type ArtifactKind, isImageKey } from '@hoodcloud/domain/release/artifact-kind';
@@ -19,7 +20,7 @@ import { batchOrderOf } from '../store/batch-order-of.ts';
 import type { ChainOwner } from '../store/chain-owner.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { claimProblems, haltHeightProblems } from './fork-checks.ts';
-import { type ChainPower, unacknowledgedShare } from './power-shares.ts';
+import { unacknowledgedShare } from './power-shares.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
 import type { FleetSurvey, PlannedNode } from './survey-fleet.ts';
 
@@ -71,7 +72,7 @@ async function kindToRequire(
 /** Nodes that a fork halts leave the quorum regardless of the rollout, so their share needs no acknowledgement. */
 async function quorumProblems(
   db: Db,
-  power: ChainPower,
+  power: QuorumFacts,
   draft: RolloutDraft,
   eligible: readonly string[],
   id: string,

@@ -1,11 +1,9 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { ChainClaim } from '@hoodcloud/domain/fork/chain-claim';
 import { forkText, setsHaltHeight } from '@hoodcloud/domain/fork/fork';
-import { exceedsQuorum, quorumAdvice } from '@hoodcloud/domain/fork/staging';
 import { releaseSpecOf } from '../release/release-spec.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
-import type { FleetSurvey } from './survey-fleet.ts';
 
 /** A config that is installed with the new binary and still has the halt height would halt the node again. */
 export function haltHeightProblems(
@@ -43,19 +41,6 @@ export function claimWarnings(claim: ChainClaim | null, { request }: RolloutDraf
   return [
     `Rollout ${id} stays armed with ${version} for ${forkText(fork)}. If this rollout has not finished shortly before that, it is canceled.${unstaged}`,
   ];
-}
-
-/** Names the nodes that would wait forever for their restart with the halt height. */
-export function haltQuorumWarnings({ request, upgrade }: RolloutDraft, { nodes, power }: FleetSurvey): string[] {
-  if (power === null || releaseSpecOf(upgrade).halt_config === undefined) return [];
-  return nodes.flatMap(({ id, name, eligibility, scoped }) => {
-    const own = power.byNode.get(id) ?? null;
-    if (eligibility.kind !== 'eligible') return [];
-    const advice = quorumAdvice(request.chain_profile_id);
-    if (exceedsQuorum(own, power)) return [`${name} alone has too much voting power: ${advice}.`];
-    const isUnknown = own === null && power.nodeTypes.includes(scoped.nodeType);
-    return isUnknown ? [`While the voting power of ${name} is unknown, ${advice}.`] : [];
-  });
 }
 
 /** What a plan should point out about a fork. */

@@ -1,7 +1,10 @@
+import type { QuorumFacts } from '@hoodcloud/domain/policy/quorum-facts';
 import { expect, test } from 'vitest';
-import { type ChainPower, powerShares, unacknowledgedShare } from './power-shares.ts';
+import { powerShares, unacknowledgedShare } from './power-shares.ts';
 
-const POWER: ChainPower = {
+const votersOf = (powers: Record<string, bigint>) =>
+  new Map(Object.entries(powers).map(([key, power]) => [key, { key, power, isCounted: false, isHalted: false }]));
+const POWER: QuorumFacts = {
   chain: 'gaia',
   limit: { numerator: 1n, denominator: 3n },
   nodeTypes: ['validator'],
@@ -9,11 +12,9 @@ const POWER: ChainPower = {
   down: 0n,
   names: [],
   unknown: [],
-  byNode: new Map([
-    ['a', 10n],
-    ['b', 10n],
-    ['c', 5n],
-  ]),
+  inFlight: [],
+  others: 0n,
+  voters: votersOf({ a: 10n, b: 10n, c: 5n }),
 };
 const node = (node_id: string) => ({ node_id, node_name: node_id, source_version: null, online: true });
 const batches = [
@@ -32,7 +33,7 @@ test("the share of the chain's voting power is reported per batch", () => {
 });
 
 test('a power too large for a JSON number is reported in larger units', () => {
-  const large = { ...POWER, total: 4n * 10n ** 17n, byNode: new Map([['a', 10n ** 17n]]) };
+  const large = { ...POWER, total: 4n * 10n ** 17n, voters: votersOf({ a: 10n ** 17n }) };
   const [share] = powerShares(large, {}, batches);
   expect(share && share.down / share.total).toBeCloseTo(0.25, 10);
   expect(Number.isSafeInteger(share?.total)).toBe(true);

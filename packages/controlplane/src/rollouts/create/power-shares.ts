@@ -2,33 +2,13 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { PlanShareView, RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { type QuorumFacts, shareText, staysBelow } from '@hoodcloud/domain/policy/quorum-facts';
-import { sql } from 'kysely';
-import type { Db } from '../../db/database.ts';
-import { VOTING_POWER } from '../../nodes/voting-power.ts';
-import { loadQuorum } from '../../policies/load-quorum.ts';
-import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 
 /** With more batches than this, only the largest share is reported. */
 const MOST_BATCHES = 20;
 
-/** The voting power of a chain and of its nodes by id. Nodes with unknown power are absent. */
-export interface ChainPower extends QuorumFacts {
-  readonly byNode: ReadonlyMap<string, bigint>;
-}
-
-/** Null when the chain has no quorum guard. */
-export async function loadChainPower(db: Db, chains: ChainLimits, chain: string): Promise<ChainPower | null> {
-  const rule = (await chains.quorum?.(chain)) ?? null;
-  if (rule === null) return null;
-  const { rows } = await sql<{ id: string; power: string | null }>`
-    select n.id, ${VOTING_POWER} as power from nodes n where n.chain_profile_id = ${chain}`.execute(db);
-  const byNode = new Map(rows.flatMap(({ id, power }) => (power === null ? [] : [[id, BigInt(power)] as const])));
-  return { ...(await loadQuorum(db, chain, rule, new Date())), byNode };
-}
-
 /** The share of the chain's voting power that each batch takes down at once. */
 export function powerShares(
-  power: ChainPower | null,
+  power: QuorumFacts | null,
   request: Pick<CreateRolloutRequest, 'max_in_flight'>,
   batches: RolloutPlanView['batches'],
 ): PlanShareView[] {
@@ -48,17 +28,19 @@ export function powerShares(
 }
 
 /**
- * An `all_at_once` rollout that would exceed the quorum limit can be created only by acknowledging the exact share. The
+ * An `all_at_once` rollout that exceeds a profile's quorum limit can be created only by acknowledging the exact share. The
  * quorum guard still applies to its nodes.
  */
 export function unacknowledgedShare(
-  power: ChainPower | null,
+  power: QuorumFacts | null,
   request: Pick<CreateRolloutRequest, 'strategy' | 'max_in_flight' | 'acknowledge_quorum_share'>,
   nodeIds: readonly string[],
 ): FieldError[] {
-  if (power === null || request.strategy !== 'all_at_once') return [];
+  if (power === null || power.byDefault || request.strategy !== 'all_at_once') return [];
   const { total, limit, chain } = power;
-  const down = mostDown(power, nodeIds, request.max_in_flight);
+  const voting = nodeIds.filter((id) => !power.voters.get(id)?.isHalted);
+  if (voting.length === 0 && nodeIds.length > 0) return [];
+  const down = mostDown(power, voting, request.max_in_flight);
   if (total !== null && staysBelow(down, total, limit)) return [];
   const figure = total === null ? 'unknown' : shareText(down, total);
   if (request.acknowledge_quorum_share === figure) return [];
@@ -68,10 +50,9 @@ export function unacknowledgedShare(
 }
 
 /** The largest combined voting power of any `atOnce` of the nodes. */
-function mostDown({ byNode }: ChainPower, nodeIds: readonly string[], atOnce: number | undefined): bigint {
-  const powers = nodeIds
-    .map((id) => byNode.get(id) ?? 0n)
-    .sort((one, other) => (one < other ? 1 : one > other ? -1 : 0));
+function mostDown({ voters }: QuorumFacts, nodeIds: readonly string[], atOnce: number | undefined): bigint {
+  const byKey = new Map(nodeIds.flatMap((id) => voters.get(id) ?? []).map(({ key, power }) => [key, power ?? 0n]));
+  const powers = [...byKey.values()].sort((one, other) => (one < other ? 1 : one > other ? -1 : 0));
   return powers.slice(0, atOnce).reduce((sum, power) => sum + power, 0n);
 }
 

@@ -1,5 +1,4 @@
 import type { ChainFacts } from '@hoodcloud/domain/health/chain-height';
-import type { QuorumRule } from '@hoodcloud/domain/policy/quorum-facts';
 import type { RuleOverride } from '@hoodcloud/domain/policy/rule-override';
 import type { VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import {
@@ -20,10 +19,9 @@ import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { loadHolds } from '../../nodes/node-holds.ts';
 import { loadDuties } from '../../nodes/node-readings.ts';
 import { loadAwaitedInRotation } from '../../nodes/node-rotations.ts';
-import { VOTING_POWER } from '../../nodes/voting-power.ts';
 import { loadBudgets } from '../../policies/load-budgets.ts';
 import { loadPolicies } from '../../policies/load-policies.ts';
-import { loadQuorum } from '../../policies/load-quorum.ts';
+import { loadQuorum, type QuorumSettings } from '../../policies/load-quorum.ts';
 import { loadTrust } from '../release/release-trust.ts';
 import { isBesideOwner } from '../store/chain-owner.ts';
 import { followersOf } from '../store/rollout-row.ts';
@@ -39,17 +37,13 @@ import { loadStartApproval } from './start-approval.ts';
 import { watchedNodeFacts } from './watched-node-facts.ts';
 
 /** What the snapshot needs to know of a chain's files. */
-export interface ChainLimits {
-  /** `health.max_block_interval_seconds` of the profile in milliseconds; null when the chain has none. */
-  maxBlockIntervalMs(chainProfileId: string): Promise<number | null>;
+export interface ChainLimits extends QuorumSettings {
   /** The chain's trust rules for a release of the binary; null when it has no profile. */
   trustRules(chainProfileId: string, binaryName: string): Promise<TrustRules | null>;
   /** How the binary's releases are numbered. Undefined or absent means plain numbers. */
   versionScheme?(chainProfileId: string, binaryName: string): Promise<VersionScheme | undefined>;
   /** Duties that a node must be free of before it is stopped. Absent means none. */
   dutyNames?(chainProfileId: string): Promise<readonly string[]>;
-  /** The profile's `quorum`. Null or absent means the chain has no quorum guard. */
-  quorum?(chainProfileId: string): Promise<QuorumRule | null>;
 }
 
 /** Which nodes the snapshot loads rows and fleet facts for. */
@@ -104,7 +98,6 @@ export async function loadRolloutSnapshot(
   );
   const chain = await loadChain(db, chainId, chains);
   const positioned = await withForkPositions(db, rollout, chain, await withEarlierArming(db, rollout, fleet));
-  const quorum = (await chains.quorum?.(chainId)) ?? null;
   const isStaged = async (component: Selectable<RolloutsTable>): Promise<boolean> => {
     const facts = await loadTrustOf(db, component, chains);
     return (
@@ -128,7 +121,7 @@ export async function loadRolloutSnapshot(
     windows: await loadPolicies(db, 'maintenance_window'),
     freezes: await loadPolicies(db, 'freeze'),
     budgets: await loadBudgets(db, rollout, now, only?.length === 1 ? fleet.get(only[0] ?? '') : undefined),
-    quorum: quorum && (await loadQuorum(db, chainId, quorum, now)),
+    quorum: await loadQuorum(db, chains, chainId, now),
     silenceCountsFrom: await silenceCountsFrom(db, now),
   };
 }
@@ -263,7 +256,6 @@ async function loadFleet(
       'n.application_health',
       'n.quarantined_at',
     ])
-    .select(VOTING_POWER.as('power'))
     .select(({ selectFrom }) =>
       selectFrom('rollout_nodes as other') // one at most
         .select('other.rollout_id')
@@ -297,7 +289,6 @@ async function loadFleet(
         // While the node is offline, a suspended attempt blocks no other rollout; the offline policy applies.
         busyWithRolloutId: row.busy ?? (isOnline(row.last_heartbeat_at, now) ? row.suspended_in : null),
         hold: holds.get(row.id) ?? null,
-        votingPower: row.power === null ? null : BigInt(row.power),
       },
     ]),
   );

@@ -1,5 +1,6 @@
+import { isHalted } from '../../health/chain-height.ts';
 import { type BudgetFacts, budgetGroupOf, budgetLimit } from '../../policy/disruption-budget-facts.ts';
-import { type QuorumFacts, shareText, staysBelow } from '../../policy/quorum-facts.ts';
+import { hasRoom, type QuorumFacts, shareText, type Voter } from '../../policy/quorum-facts.ts';
 import type { OverridableRule } from '../../policy/rule-override.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { isDown, isMember, isUnavailable } from '../snapshot/availability.ts';
@@ -12,27 +13,29 @@ const ASK_AGAIN_MS = 10_000;
 const MOST_NAMES = 5;
 
 /**
- * No node starts if its chain's offline voting power would reach the limit, including retries and rollbacks. Unknown
- * voting power keeps the gate closed. Stopping a node that is already down or has no power costs nothing. Passing only
- * leads to an offer: the gate is evaluated again when the attempt starts, under the chain's lock.
+ * No node starts if its chain's offline voting power would reach the limit, including retries and rollbacks. Stopping a
+ * node that is already down, has no power or has halted with its chain costs nothing. Passing only leads to an offer:
+ * the gate is evaluated again when the attempt starts, under the chain's lock.
  */
 export const quorumGuard: StartGate = ({ row }, context) => {
   const { fleet, quorum } = context.snapshot;
   const node = fleet.get(row.nodeId);
-  if (quorum === null || !node || !isMember(node) || isDown(node)) return OPEN;
-  const power = powerOf(node, quorum);
-  if (power === 0n) return OPEN;
-  const why = whyNot(node, power, quorum, context);
+  if (quorum === null || quorum.onlyWarns || !node || !isMember(node) || isDown(node)) return OPEN;
+  const voter = voterOf(node, quorum);
+  if (voter.power === 0n || voter.isHalted) return OPEN;
+  const why = whyNot(node, voter, quorum, context);
   const rule = { name: `quorum/${quorum.chain}`, persons: 1 } as const;
   return why === null ? OPEN : wait({ reason: why, until: context.now + ASK_AGAIN_MS, rule });
 };
 
-/** The node's voting power; null when it votes and its power is unknown. */
-export function powerOf(node: FleetNodeFacts, { nodeTypes }: Pick<QuorumFacts, 'nodeTypes'>): bigint | null {
-  return node.votingPower ?? (nodeTypes.includes(node.nodeType) ? null : 0n);
+/** Its power is null only if it must be known and is not. */
+function voterOf(node: FleetNodeFacts, { voters, nodeTypes }: QuorumFacts): Voter {
+  const voter = voters.get(node.nodeId) ?? { key: node.nodeId, power: null, isCounted: false, isHalted: false };
+  return voter.power === null && !nodeTypes.includes(node.nodeType) ? { ...voter, power: 0n } : voter;
 }
 
-function whyNot(node: FleetNodeFacts, power: bigint | null, quorum: QuorumFacts, context: GateContext): Reason | null {
+function whyNot(node: FleetNodeFacts, voter: Voter, quorum: QuorumFacts, context: GateContext): Reason | null {
+  const { key, power, isCounted } = voter;
   const starting = startingNow(quorum, context, node.nodeId);
   const unsure = [
     ...quorum.unknown,
@@ -44,9 +47,12 @@ function whyNot(node: FleetNodeFacts, power: bigint | null, quorum: QuorumFacts,
     const who = unsure.length === 0 ? 'the chain' : named(unsure);
     return reason('voting_power_unknown', { node: node.name, chain, who });
   }
-  const after = quorum.down + starting.power + (isUnavailable(node) ? 0n : power);
-  if (staysBelow(after, total, limit)) return null;
-  const who = [...quorum.names, ...starting.names];
+  const added = starting.power + (isCounted || starting.keys.has(key) ? 0n : power);
+  const isAlone = starting.names.length === 0 && quorum.inFlight.every((name) => name === node.name);
+  if (hasRoom(quorum, { power, added, isAlone })) return null;
+  const after = quorum.down + quorum.others + added;
+  const others = quorum.others > 0n ? [`other validators with ${shareText(quorum.others, total)}`] : [];
+  const who = [...new Set([...others, ...quorum.names, ...starting.names])];
   return reason('quorum_at_risk', {
     node: node.name,
     chain,
@@ -58,12 +64,13 @@ function whyNot(node: FleetNodeFacts, power: bigint | null, quorum: QuorumFacts,
 
 /** Of the nodes that are about to start: the power that they take offline, whose it is, and whose power is unknown. */
 const startingNow = startingTally(
-  () => ({ power: 0n, names: [] as string[], unknown: [] as string[] }),
+  () => ({ power: 0n, keys: new Set<string>(), names: [] as string[], unknown: [] as string[] }),
   (starting, node, quorum: QuorumFacts) => {
-    const power = powerOf(node, quorum);
+    const { key, power, isCounted } = voterOf(node, quorum);
     if (power === null) starting.unknown.push(node.name);
-    if (power === null || power === 0n || isUnavailable(node)) return;
-    starting.power += power;
+    if (power === null || power === 0n) return;
+    if (!isCounted && !starting.keys.has(key)) starting.power += power;
+    starting.keys.add(key);
     starting.names.push(node.name);
   },
 );
@@ -106,7 +113,10 @@ function holdOf(budget: BudgetFacts, node: FleetNodeFacts, context: GateContext)
   const group = value === null ? undefined : budget.groups.get(value);
   if (value === null || group === undefined) return [];
   const { count, how } = budgetLimit(budget.maxUnavailable, group.members);
-  const starting = startingByGroup(budget, context, node.nodeId).get(value) ?? [];
+  const { starting, all } = startingByGroup(budget, context, node.nodeId).get(value) ?? { starting: [], all: 0 };
+  // A budget that nobody asked for must not keep a fix from a halted chain, or from members that are all unhealthy.
+  const isRepair = isUnavailable(node) && group.down + all < count;
+  if (budget.isBuiltIn && (isRepair || isHalted(context.snapshot.chain, context.now))) return [];
   const itself = isUnavailable(node) ? 0 : 1;
   if (group.unavailable + starting.length + itself <= count) return [];
   const who = [...group.names, ...starting.slice(0, MOST_NAMES + 1)].filter((name) => name !== node.name);
@@ -114,7 +124,7 @@ function holdOf(budget: BudgetFacts, node: FleetNodeFacts, context: GateContext)
     {
       reason: reason('disruption_budget_reached', {
         budget: budget.name,
-        where: budget.per === null ? '' : ` (${budget.per} ${value})`,
+        where: budget.per === null ? '' : value === '' ? ` (no ${budget.per})` : ` (${budget.per} ${value})`,
         limit: count,
         members: group.members,
         how,
@@ -128,15 +138,16 @@ function holdOf(budget: BudgetFacts, node: FleetNodeFacts, context: GateContext)
   ];
 }
 
-/** By group: the names of nodes that are about to start and don't count yet. */
+/** By group: how many nodes are about to start, and the names of those that don't count yet. */
 const startingByGroup = startingTally(
-  () => new Map<string, string[]>(),
+  () => new Map<string, { starting: string[]; all: number }>(),
   (groups, node, budget: BudgetFacts) => {
-    const value = isUnavailable(node) ? null : budgetGroupOf(budget, node);
+    const value = budgetGroupOf(budget, node);
     if (value === null) return;
-    const names = groups.get(value) ?? [];
-    names.push(node.name);
-    groups.set(value, names);
+    const group = groups.get(value) ?? { starting: [], all: 0 };
+    if (!isUnavailable(node)) group.starting.push(node.name);
+    if (!isDown(node)) group.all += 1;
+    groups.set(value, group);
   },
 );
 

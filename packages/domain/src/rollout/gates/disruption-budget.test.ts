@@ -101,6 +101,12 @@ describe('a disruption budget', () => {
     );
   });
 
+  test('the nodes that lack its label share one more budget', () => {
+    const decision = decideNext(aSnapshot({ rollout, nodes, budgets: [aBudget({ per: 'zone' })] }), now);
+    expect(reported(decision)).toBe('run a#1 (running)');
+    expect(decision).toMatchObject({ reasons: [{ params: { where: ' (no zone)' } }] });
+  });
+
   test('a node in flight occupies a slot', () => {
     const snapshot = aSnapshot({ rollout, nodes: [inFlight('a'), aRow('b')], budgets: [aBudget({ names: ['a'] })] });
     expect(reported(decideNext(snapshot, now))).toBe('wait nodes_in_flight disruption_budget_reached (running)');

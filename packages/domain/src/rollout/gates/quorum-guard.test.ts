@@ -23,12 +23,14 @@ describe('the quorum guard', () => {
 
   test('the share must stay below the limit: exactly a third is too much, a vote less is not', () => {
     const one = (power: bigint) =>
-      reported(decideNext(aSnapshot({ nodes: [aRow('a')], fleet: votes(power, 'a'), quorum: { total: 30n } }), now));
-    expect(one(10n)).toBe('wait quorum_at_risk (running)');
-    expect(one(9n)).toBe('run a#1 (running)');
+      reported(
+        decideNext(aSnapshot({ nodes: [aRow('a')], fleet: votes(power, 'a'), quorum: { total: 30n, down: 1n } }), now),
+      );
+    expect(one(9n)).toBe('wait quorum_at_risk (running)');
+    expect(one(8n)).toBe('run a#1 (running)');
   });
 
-  test("counts what is down already, and other people's validators in the total alone", () => {
+  test("counts what is down already, and other people's validators in the total", () => {
     const parts = { nodes: [aRow('a')], fleet: four.slice(0, 1) };
     const down = decideNext(aSnapshot({ ...parts, quorum: { down: 10n, names: ['x'] } }), now);
     expect(down).toMatchObject({
@@ -38,6 +40,18 @@ describe('the quorum guard', () => {
     });
     const large = aSnapshot({ ...parts, quorum: { total: 1_000n, down: 300n } });
     expect(reported(decideNext(large, now))).toBe('run a#1 (running)');
+  });
+
+  test('names the power that the chain lacks', () => {
+    const snapshot = aSnapshot({ nodes: [aRow('a')], fleet: votes(5n, 'a'), quorum: { total: 100n, others: 30n } });
+    expect(decideNext(snapshot, now)).toMatchObject({
+      reasons: [{ params: { share: '0.35', who: 'other validators with 0.30' } }],
+    });
+  });
+
+  test('validators that each reach the limit go one at a time', () => {
+    const snapshot = aSnapshot({ rollout, nodes: nodes.slice(0, 3), fleet: four, quorum: { total: 30n } });
+    expect(reported(decideNext(snapshot, now))).toBe('run a#1 (running)');
   });
 
   test('a validator that is down counts already, so it may start', () => {

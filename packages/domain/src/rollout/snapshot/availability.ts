@@ -15,7 +15,7 @@ export const UNAVAILABLE_STATES = [
 ] as const satisfies readonly NodeState[];
 
 /** The unavailable states in which a node serves nothing, so stopping it costs nothing. */
-const DOWN_STATES: readonly NodeState[] = ['down', 'maintenance', 'terminating'];
+export const DOWN_STATES: readonly NodeState[] = ['down', 'maintenance', 'terminating'];
 
 type Availability = Pick<FleetNodeFacts, 'state' | 'online' | 'busyWithRolloutId'>;
 

@@ -62,7 +62,7 @@ export interface RolloutSnapshot {
   readonly freezes: readonly NamedRule<FreezeSpec>[];
   /** The disruption budgets that cover any node of the chain. */
   readonly budgets: readonly BudgetFacts[];
-  /** Null when the chain's profile defines no quorum. */
+  /** Null when the chain has no quorum rule. */
   readonly quorum: QuorumFacts | null;
   /** Health checks that wait for an operator, oldest first; omitted if there are none. */
   readonly stalledChecks?: readonly StalledCheck[];
@@ -192,8 +192,6 @@ export interface FleetNodeFacts extends ScopedNode, NodePresence {
   readonly hold?: NodeHold | null;
   /** Its duties according to its latest heartbeat; omitted when the chain defines none. */
   readonly duties?: readonly NodeDuty[];
-  /** Null or omitted if its voting power is unknown or it does not vote. */
-  readonly votingPower?: bigint | null;
   /** The version that an earlier rollout for the same fork has armed the node with; omitted if none has. */
   readonly armedWith?: string;
   /** Omitted when the rollout has no height and no fork is near. */

@@ -1403,6 +1403,13 @@ export declare type SigningReport = Message<"hoodcloud.agent.v1.SigningReport"> 
    * @generated from field: hoodcloud.agent.v1.LocalKeys local_keys = 9;
    */
   localKeys?: LocalKeys | undefined;
+
+  /**
+   * Only on CometBFT. Absent while the node is down or catching up, or if it could not be read.
+   *
+   * @generated from field: hoodcloud.agent.v1.VotingPower power = 65;
+   */
+  power?: VotingPower | undefined;
 };
 
 /**
@@ -1410,6 +1417,36 @@ export declare type SigningReport = Message<"hoodcloud.agent.v1.SigningReport"> 
  * Use `create(SigningReportSchema)` to create a new message.
  */
 export declare const SigningReportSchema: GenMessage<SigningReport>;
+
+/**
+ * A validator's share of its chain. All fields are empty on a node without voting power.
+ *
+ * @generated from message hoodcloud.agent.v1.VotingPower
+ */
+export declare type VotingPower = Message<"hoodcloud.agent.v1.VotingPower"> & {
+  /**
+   * @generated from field: uint64 own = 1;
+   */
+  own: bigint;
+
+  /**
+   * @generated from field: uint64 total = 2;
+   */
+  total: bigint;
+
+  /**
+   * By address, the power of each validator that has no vote in any of the latest commits.
+   *
+   * @generated from field: map<string, uint64> absent = 3;
+   */
+  absent: { [key: string]: bigint };
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.VotingPower.
+ * Use `create(VotingPowerSchema)` to create a new message.
+ */
+export declare const VotingPowerSchema: GenMessage<VotingPower>;
 
 /**
  * @generated from message hoodcloud.agent.v1.SigningKeys
