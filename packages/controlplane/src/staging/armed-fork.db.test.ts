@@ -3,7 +3,6 @@ import { byRun } from '@hoodcloud/testkit/full-run';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { createApiKey } from '../auth/api-keys.ts';
 import { ArmedChain, FORK, FORK_HEIGHT } from '../testing/automatic/armed-chain.ts';
 import { ApiFixture } from '../testing/http/api-fixture.ts';
 
@@ -303,29 +302,14 @@ describe('a restart for the halt height', () => {
     );
   });
 
-  it('of a lone validator is pointed out by the plan and an incident, until the guard is overridden', async () => {
+  it('of a lone validator is pointed out by the plan, and does not wait', async () => {
     const chain = await ArmedChain.create(api, { a: voting(10) }, 'quorum: {}');
-    const advice = `hoodctl rollout override ROLLOUT quorum/${chain.id}`;
     await chain.write('v2.0.0', 'b', HALT);
     const request = { chain_profile_id: chain.id, node_type: 'validator', upgrade_id: 'v2.0.0' };
     const plan = await api.call<RolloutPlanView>('POST', '/rollouts/plan', request);
-    expect(plan.body.warnings).toContainEqual(expect.stringContaining(advice));
+    expect(plan.body.warnings).toContainEqual(expect.stringContaining('makes no blocks while'));
     const fork = await chain.start('v2.0.0', 'b', HALT);
-    expect([chain.armings, await chain.incidents()]).toEqual([[], [expect.stringContaining(advice)]]);
-
-    const { key } = await createApiKey(api.database.db, {
-      name: 'on-call',
-      createdBy: 'system:test',
-      scopes: ['override'],
-    });
-    const override = { rule: `quorum/${chain.id}`, reason: 'a test network' };
-    const { status } = await api.call('POST', `/rollouts/${fork}/overrides`, override, {
-      authorization: `Bearer ${key}`,
-    });
-    expect(status).toBeLessThan(300);
-    await chain.settle();
     expect([chain.armings, await chain.incidents()]).toEqual([['a v2.0.0'], []]);
-    await sql('delete from rule_overrides');
     await chain.control(fork, 'cancel');
     expect((await chain.rows(fork))[0]?.stage_state).toBe('unstaged');
   });

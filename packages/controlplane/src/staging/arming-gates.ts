@@ -1,6 +1,6 @@
 import type { OtherRow } from '@hoodcloud/domain/fork/handover';
 import type { StagedRow, StageGoal } from '@hoodcloud/domain/fork/staging';
-import { exceedsQuorum, pacedGoal, quorumAdvice, type RestartFacts, restartHold } from '@hoodcloud/domain/fork/staging';
+import { pacedGoal, type RestartFacts, restartHold } from '@hoodcloud/domain/fork/staging';
 import { expectedAt } from '@hoodcloud/domain/health/chain-height';
 import { pinnedReason } from '@hoodcloud/domain/node/node-hold';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
@@ -29,7 +29,7 @@ export async function loadArmingGates(
 ): Promise<ArmingGates | null> {
   const snapshot = await loadRolloutSnapshot(tx, id, chains, now, 'whole');
   if (snapshot === null) return null;
-  const { rollout, chain, quorum, fleet } = snapshot;
+  const { rollout, chain } = snapshot;
   const context = decisionContext(snapshot, now.getTime());
   const candidates = new Map(snapshot.nodes.map((row) => [row.nodeId, { row, purpose: 'first' as const }]));
   const at = expectedAt(rollout.startAtHeight ?? 0, chain);
@@ -46,7 +46,6 @@ export async function loadArmingGates(
       const candidate = candidates.get(nodeId);
       return {
         quorumHold: candidate ? quorumHold(candidate, context) : null,
-        exceedsQuorum: quorum !== null && exceedsQuorum(fleet.get(nodeId)?.votingPower ?? null, quorum),
         yielded: rollout.yielded === true && !rollout.besideOwner,
         leftMs: at === null ? null : at - now.getTime(),
       };
@@ -73,11 +72,8 @@ export async function restartGoal(tx: Db, gates: ArmingGates, due: DueCommand): 
   const hold = restartHold(goal, facts);
   if (hold === null) return goal;
   if (goal === 'unstaged' && row.stageGoal === 'armed') return 'staged'; // disarming restarts nothing
-  const isStuck = facts.exceedsQuorum && facts.quorumHold !== null;
-  const why = isStuck
-    ? `it alone has too much voting power: ${quorumAdvice(gates.chain)}`
-    : `its restart for the halt height waits: ${messageOf(hold)}`;
+  const why = `its restart for the halt height waits: ${messageOf(hold)}`;
   // A staging error says more, and the row keeps it.
-  if (why !== node.stage_error && row.stageState !== 'not_ready') await noteStageWait(tx, node.id, why, isStuck);
+  if (why !== node.stage_error && row.stageState !== 'not_ready') await noteStageWait(tx, node.id, why, false);
   return null;
 }

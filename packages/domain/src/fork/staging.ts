@@ -1,4 +1,3 @@
-import { type QuorumFacts, staysBelow } from '../policy/quorum-facts.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import type { NodeUpgradeStatus } from '../state/node-upgrade-status.ts';
 import { isEndedRollout, type RolloutDirection, type RolloutStatus } from '../state/rollout-status.ts';
@@ -133,8 +132,6 @@ export interface RestartFacts {
   readonly haltIsSet: boolean;
   /** Why the quorum guard would not let the node stop now; null if it would. */
   readonly quorumHold: Reason | null;
-  /** The node alone has so much voting power that the guard never lets it stop. */
-  readonly exceedsQuorum: boolean;
   /** The rollout has yielded its chain to a patch or to its replacement. */
   readonly yielded: boolean;
   /** Milliseconds until the height; null if unknown. */
@@ -146,18 +143,8 @@ export interface RestartFacts {
  * height of a canceled fork halts for good, so clearing it waits only where waiting can help.
  */
 export function restartHold(goal: StageGoal, facts: RestartFacts): Reason | null {
-  const { haltIsSet, quorumHold, exceedsQuorum, yielded, leftMs } = facts;
+  const { haltIsSet, quorumHold, yielded, leftMs } = facts;
   if (goal === 'armed' && !haltIsSet) return quorumHold ?? (yielded ? reason('chain_yielded') : null);
-  const canWait = !exceedsQuorum && leftMs !== null && leftMs > CLEAR_WITHIN_MS;
+  const canWait = leftMs !== null && leftMs > CLEAR_WITHIN_MS;
   return goal === 'unstaged' && haltIsSet && canWait ? quorumHold : null;
-}
-
-/** Whether a node's own voting power reaches the limit of what may be down. */
-export function exceedsQuorum(power: bigint | null, { total, limit }: Pick<QuorumFacts, 'total' | 'limit'>): boolean {
-  return power !== null && power > 0n && total !== null && !staysBelow(power, total, limit);
-}
-
-/** What an operator can do about a node that `exceedsQuorum`. */
-export function quorumAdvice(chain: string): string {
-  return `the quorum guard never lets it restart for the halt height. To accept the restart, run \`hoodctl rollout override ROLLOUT quorum/${chain}\``;
 }

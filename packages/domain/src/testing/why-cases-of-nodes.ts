@@ -107,6 +107,7 @@ export const NODE_CASES = {
   node_pending_approval: leftOut(reason('node_pending_approval')),
   node_removed: leftOut(reason('node_removed')),
   never_joined: leftOut(reason('never_joined')),
+  earlier_component_skipped: leftOut(reason('earlier_component_skipped', { binary: 'execution' })),
   earlier_component_failed: leftOut(reason('earlier_component_failed', { binary: 'execution' })),
   source_version_mismatch: leftOut(reason('source_version_mismatch', { running: 'v1', version: 'v3', wanted: 'v2' })),
   failed_this_version: leftOut(

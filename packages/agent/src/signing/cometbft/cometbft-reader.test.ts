@@ -38,6 +38,7 @@ it('marks every block but the newest, whose commit is not final', async () => {
     keys: { identity: node.validator, count: 1 },
     standing: 'active',
     missableBlocks: 50,
+    power: { own: 10n, total: 1800n, absent: { [addressOf('other 0')]: 10n } },
     turns: 'SSPNM--S',
     lastTurn: 8,
     currentTurn: 10,

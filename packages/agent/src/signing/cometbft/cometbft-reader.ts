@@ -8,6 +8,7 @@ import type { RunningProcess, SigningReader, SigningReading, SigningSource, Turn
 import { CommitMarks } from './commit-marks.ts';
 import { isLocalKey } from './local-key.ts';
 import { SlashingState } from './slashing-state.ts';
+import { VotingPower } from './voting-power.ts';
 
 /** How many blocks are read back when the agent starts. */
 const BACKFILL = 20;
@@ -32,6 +33,7 @@ interface Validator {
   readonly network: string;
   readonly commits: CommitMarks;
   readonly slashing: SlashingState;
+  readonly power: VotingPower;
   readonly isLocal: Promise<boolean | null>;
 }
 
@@ -98,7 +100,8 @@ class CometbftReader implements SigningReader {
       .read({ ...status, lastMiss })
       // Voting power shows that it is active, so only the number of missable blocks is lost.
       .catch((error): SigningReading => (status.hasPower ? { standing: 'active' } : failed(error)));
-    return { ...identity, currentTurn: latest + 1, ...standing, ...unread };
+    const power = await validator.power.read(status);
+    return { ...identity, ...(power && { power }), currentTurn: latest + 1, ...standing, ...unread };
   }
 
   #validatorOf(process: RunningProcess, { address, network }: Status, turns: TurnLog): Validator {
@@ -114,6 +117,7 @@ class CometbftReader implements SigningReader {
       process,
       address,
       network,
+      power: new VotingPower(this.#node),
       commits: new CommitMarks(this.#node, address),
       slashing: new SlashingState(this.#node, address),
       isLocal: isLocalKey(address, process.pid, this.#dataDir),

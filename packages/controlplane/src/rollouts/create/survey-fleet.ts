@@ -2,14 +2,15 @@ import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { ChainClaim } from '@hoodcloud/domain/fork/chain-claim';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
+import type { QuorumFacts } from '@hoodcloud/domain/policy/quorum-facts';
 import { type Db, databaseNow } from '../../db/database.ts';
+import { loadQuorum } from '../../policies/load-quorum.ts';
 import { loadClaim } from '../claim/claim-chain.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
 import { type ChainOwner, ownerOf } from '../store/chain-owner.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
 import { evaluateAllTargets, type TargetSources, type TargetSpec } from '../targets/evaluate-targets.ts';
 import { LargestConfigs } from './config-size.ts';
-import { type ChainPower, loadChainPower } from './power-shares.ts';
 import { claimantOfDraft, type RolloutDraft } from './rollout-draft.ts';
 
 /** The current state of a node that the request targets. */
@@ -35,7 +36,7 @@ export interface FleetSurvey {
   /** Set if the chain's owner is an armed rollout, which may yield it. */
   readonly claim: ChainClaim | null;
   /** Null when the chain has no quorum guard. */
-  readonly power: ChainPower | null;
+  readonly power: QuorumFacts | null;
 }
 
 /**
@@ -62,7 +63,7 @@ export async function surveyFleet(
     sizeProblems: largest.problems(draft.configChanges.length),
     activeOwner: await ownerOf(db, chain),
     claim: await loadClaim(db, chain, claimantOfDraft(draft, nodes)),
-    power: await loadChainPower(db, sources.chains, chain),
+    power: await loadQuorum(db, sources.chains, chain, new Date()),
   };
 }
 

@@ -28,6 +28,7 @@ const SKIP_LABELS: Readonly<Record<string, string>> = {
   runtime_mismatch: 'with another runtime',
   no_artifact_for_runtime: 'without an artifact for the runtime',
   no_artifact_for_platform: 'without an artifact for the platform',
+  earlier_component_skipped: 'skipped for an earlier component',
   earlier_component_failed: 'with a failed earlier component',
   source_version_mismatch: 'not on a required version',
   failed_this_version: 'failed this version before',
