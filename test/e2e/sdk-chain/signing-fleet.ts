@@ -17,7 +17,7 @@ import { HEALTH_WAIT_SECONDS, type SdkFleet } from './sdk-fleet.ts';
 export const PRESET_PROFILE = {
   extends: 'cosmos-sdk',
   node_types: ['validator', 'full'],
-  // The quorum guard reads voting power from metrics.
+  // The quorum guard keeps its default.
   quorum: undefined,
   health: { health_wait_seconds: HEALTH_WAIT_SECONDS, stable_seconds: 2 },
 };

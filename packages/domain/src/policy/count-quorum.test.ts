@@ -62,3 +62,12 @@ test('a halt takes the word of both the chain and the node', () => {
     countQuorum({ ...CHAIN, stillMs: chain }, [aVoter('a', { stillMs: node })], NOW).voters.get('a')?.isHalted;
   expect([isHalted(90_000, 0), isHalted(0, 90_000), isHalted(90_000, 90_000)]).toEqual([false, false, true]);
 });
+
+test('a standby that has never run is no unknown risk while the commits show who is absent', () => {
+  const standby = aVoter('standby', { key: null, report: null, isDown: true, isUnavailable: true });
+  const unknown = (...nodes: VotingNode[]) =>
+    countQuorum({ ...CHAIN, byDefault: false, nodeTypes: ['validator'] }, nodes, NOW).unknown;
+  expect(unknown(aVoter('a'), standby)).toEqual([]);
+  expect(unknown(aVoter('a'), { ...standby, isInFlight: true })).toEqual(['standby']);
+  expect(unknown(standby)).toEqual(['standby']);
+});

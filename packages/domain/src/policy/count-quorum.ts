@@ -80,10 +80,7 @@ export function countQuorum(counted: CountedChain, members: readonly VotingNode[
     names: withPower.map(({ name }) => name),
     inFlight: withPower.filter(({ isInFlight }) => isInFlight).map(({ name }) => name),
     unknown: offline
-      .filter(
-        ({ id, nodeType, isUnavailable }) =>
-          isUnavailable && voters.get(id)?.power === null && rule.nodeTypes.includes(nodeType),
-      )
+      .filter(({ id, nodeType }) => voters.get(id)?.power === null && rule.nodeTypes.includes(nodeType))
       .map(({ name }) => name),
     voters,
   };
@@ -109,7 +106,7 @@ function isOffline(
   now: number,
 ): boolean {
   if (holders.some(({ isInFlight }) => isInFlight) || absent?.has(key)) return true;
-  if (absent === null || holders[0]?.key === null) return holders.every(({ isUnavailable }) => isUnavailable);
+  if (absent === null) return holders.every(({ isUnavailable }) => isUnavailable);
   // Commits show a crash only some blocks later.
   return holders.every(({ isDown }) => isDown) && holders.some(({ report }) => report && now - report.at <= FRESH_MS);
 }
