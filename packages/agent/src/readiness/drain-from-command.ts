@@ -13,7 +13,7 @@ export function needsDrain(config: AgentConfig, binaryName: string): boolean {
   return config.readiness !== undefined && ownComponent(config)?.binary_name !== binaryName;
 }
 
-/** Serves the readiness endpoint in place of an agent that is not running, since a balancer may keep its last answer. */
+/** Stands in for an agent that is not running: a balancer may keep its last answer, and drain hooks wait for the node. */
 export function standInForAgent(config: AgentConfig, log: Logger): Promise<NodeRotation> {
   const shared = sharedByAdapters();
   const components = config.components

@@ -305,6 +305,58 @@ describe('a node with drain hooks and a migration', () => {
     expect(await story(() => send(Operation.STAGE, { ...HALT, hooks }))).toBe('out stop start synced in');
   });
 
+  describe('that is still behind when its command ends', () => {
+    const timesPutBack = () => host.journal.filter((line) => line.endsWith('/hook in')).length;
+    async function whileBehind(operation: Operation, more = {}): Promise<void> {
+      rotation.onChange = () => {
+        clock += 600_000;
+        heartbeat({ reason: '900 blocks behind', behind: true });
+      };
+      await send(operation, { hooks, ...more });
+      rotation.onChange = () => undefined;
+    }
+    const catchesUpUntil = (isDone: () => boolean) =>
+      until('the hook', async () => {
+        heartbeat();
+        return isDone();
+      });
+
+    beforeEach(() => send(Operation.UPGRADE, { hooks }));
+
+    it.each(['CONFIRM', 'COMPENSATE'])(
+      'stays out after %s until it has caught up, also with a new agent',
+      async (name) => {
+        await whileBehind(Operation[name]);
+        expect(timesPutBack()).toBe(0);
+        expect(rotation.report()).toMatchObject({ state: 'returning', reason: '900 blocks behind' });
+        await startAgent({ hasEndpoint: false });
+        await catchesUpUntil(() => rotation.report() === undefined);
+        expect(timesPutBack()).toBe(1);
+      },
+    );
+
+    it('is not put back by a later attempt that ends before its stop', async () => {
+      await whileBehind(Operation.CONFIRM);
+      failing = 'hook out: /hook out';
+      await whileBehind(Operation.UPGRADE, back);
+      expect([timesPutBack(), rotation.report()?.state]).toEqual([0, 'returning']);
+    });
+
+    it('is left to the health check of a later attempt', async () => {
+      await whileBehind(Operation.CONFIRM);
+      await send(Operation.UPGRADE, back);
+      expect([timesPutBack(), rotation.report()]).toEqual([0, undefined]);
+    });
+
+    it('reports a hook that fails then, and runs it again', async () => {
+      await whileBehind(Operation.CONFIRM);
+      failing = 'hook in: /hook in';
+      await catchesUpUntil(() => rotation.report().reason.includes('the hook in'));
+      failing = '';
+      await catchesUpUntil(() => rotation.report() === undefined);
+    });
+  });
+
   it('is not taken out at a fork', async () => {
     expect(await passes({ hooks, fork: { height: 100n } })).toBe('stop install up start');
   });

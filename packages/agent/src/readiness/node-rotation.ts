@@ -13,7 +13,7 @@ import { AgentError, describeError } from '../errors/agent-error.ts';
 import { isProcessLocked } from '../host/process-lock.ts';
 import { bootId } from '../host/process-table.ts';
 import { pause } from '../host/timers.ts';
-import { CATCH_UP_MS, type Rotation, type Waiting } from '../upgrade/attempt/draining.ts';
+import { CATCH_UP_MS, type PutBack, type Rotation, runDrainHook, type Waiting } from '../upgrade/attempt/draining.ts';
 import type { Component } from '../upgrade/executor/action.ts';
 import { CatchUp } from './catch-up.ts';
 import { readReadiness, type SavedReadiness, writeReadiness } from './readiness-file.ts';
@@ -21,6 +21,7 @@ import { listenForChecks } from './readiness-server.ts';
 
 /** How often the node's processes are looked at. */
 export const POLL_MS = 1_000;
+const RETRY_HOOK_MS = 30_000;
 
 /** Another process drains the node by holding this lock, which the kernel frees if that process is interrupted. */
 export function drainLockName(stateDir: string): string {
@@ -51,6 +52,8 @@ export class NodeRotation implements Rotation {
   #loops: Promise<void>[] = [];
   #looking: Promise<void> = Promise.resolve();
   #saving: Promise<void> = Promise.resolve();
+  #puttingBack: Promise<void> = Promise.resolve();
+  #hookFailure: { readonly message: string; readonly retryAt: number } | null = null;
   #saved: SavedReadiness;
   #catchUp: CatchUp;
   #server: Server | null = null;
@@ -75,10 +78,9 @@ export class NodeRotation implements Rotation {
   /** A port that cannot be opened is logged and tried again. It must not keep the agent from swapping at a fork. */
   static async open(options: RotationOptions): Promise<NodeRotation> {
     const rotation = new NodeRotation(options, await readReadiness(options.config.state_dir));
-    if (rotation.drainMs === null) return rotation;
+    if (!rotation.#isWatched()) return rotation;
     await rotation.#look();
-    // Two loops, so that a probe that hangs does not hide a crash.
-    rotation.#loops = [rotation.#repeat(() => rotation.#look()), rotation.#repeat(() => rotation.#judgeAlone())];
+    rotation.#startLoops();
     return rotation;
   }
 
@@ -92,6 +94,10 @@ export class NodeRotation implements Rotation {
   /** For each heartbeat. */
   report(): RotationReport | undefined {
     const { processes } = this.#catchUp;
+    if (this.#saved.deferred.length > 0) {
+      const reason = this.#whyNot() ?? this.#hookFailure?.message ?? 'it has just caught up';
+      return create(RotationReportSchema, { processes, state: 'returning', reason });
+    }
     if (this.drainMs === null) return this.#waiters > 0 ? create(RotationReportSchema, { processes }) : undefined;
     const why = this.#whyNot();
     const state: RotationState = this.#saved.isReturning ? 'returning' : why === null ? 'in' : 'out';
@@ -132,11 +138,40 @@ export class NodeRotation implements Rotation {
     }
   }
 
-  async waitUntil(goal: 'caught_up' | 'back', { signal, report }: Waiting): Promise<void> {
-    const isDone = (): boolean =>
-      goal === 'back' ? this.drainMs === null || !this.#saved.isReturning : this.#catchUp.whyNot === null;
-    if (goal === 'back' && isDone()) return;
-    const until = this.#time.now() + CATCH_UP_MS + (goal === 'back' ? (this.drainMs ?? 0) : 0);
+  async caughtUp(waiting: Waiting): Promise<boolean> {
+    if (this.#saved.deferred.length > 0) return false; // hooks keep their order
+    if (this.putBackByHook) return true;
+    const isDone = (): boolean => this.#stopped === undefined && this.#catchUp.whyNot === null;
+    await this.#waitUntil(isDone, CATCH_UP_MS, waiting);
+    return isDone();
+  }
+
+  async defer(putBack: PutBack): Promise<void> {
+    this.#options.log.warn(
+      { hook: putBack.hook.name },
+      'the node stays out of its load balancer until it has caught up',
+    );
+    this.#save({ deferred: [...this.#saved.deferred, putBack] });
+    this.#startLoops();
+    await this.#saving;
+  }
+
+  async takeOut(): Promise<boolean> {
+    const wasDeferred = this.#saved.deferred.length > 0;
+    this.putBackByHook = false;
+    this.#save({ deferred: [] });
+    await Promise.all([this.#saving, this.#puttingBack]);
+    this.#hookFailure = null;
+    return wasDeferred;
+  }
+
+  async returned(waiting: Waiting): Promise<void> {
+    if (this.drainMs === null || !this.#saved.isReturning) return;
+    await this.#waitUntil(() => !this.#saved.isReturning, CATCH_UP_MS + this.drainMs, waiting);
+  }
+
+  async #waitUntil(isDone: () => boolean, longestMs: number, { signal, report }: Waiting): Promise<void> {
+    const until = this.#time.now() + longestMs;
     this.#waiters += 1;
     await this.#look();
     this.onChange();
@@ -149,6 +184,38 @@ export class NodeRotation implements Rotation {
       if (this.drainMs === null) await Promise.all([this.#look(), this.#judgeAlone()]);
     }
     this.#waiters -= 1;
+  }
+
+  #isWatched(): boolean {
+    return this.drainMs !== null || this.#saved.deferred.length > 0;
+  }
+
+  /** Separate loops, so that a probe or a hook that hangs does not hide a crash. */
+  #startLoops(): void {
+    if (this.#loops.length > 0) return;
+    const putBack = (): Promise<void> => {
+      this.#puttingBack = this.#runDeferred();
+      return this.#puttingBack;
+    };
+    this.#loops = [() => this.#look(), () => this.#judgeAlone(), putBack].map((work) => this.#repeat(work));
+  }
+
+  /** Never rejects. */
+  async #runDeferred(): Promise<void> {
+    const { components, log } = this.#options;
+    const [next] = this.#saved.deferred;
+    if (next === undefined || this.#whyNot() !== null || this.#time.now() < (this.#hookFailure?.retryAt ?? 0)) return;
+    const component = components.find(({ binaryName }) => binaryName === next.binaryName);
+    try {
+      if (component)
+        await runDrainHook(component.runtime, next, (command) => log.info({ command }, 'putting the node back'));
+      this.#hookFailure = null;
+      this.#save({ deferred: this.#saved.deferred.filter((one) => one !== next) });
+    } catch (error) {
+      log.error({ err: error }, 'the node could not be put back into its load balancer');
+      const message = `the hook ${next.hook.name} failed: ${describeError(error).message}`;
+      this.#hookFailure = { message, retryAt: this.#time.now() + RETRY_HOOK_MS };
+    }
   }
 
   #whyNot(): string | null {
@@ -178,7 +245,7 @@ export class NodeRotation implements Rotation {
   #save(change: Partial<SavedReadiness>): void {
     const { config, log } = this.#options;
     this.#saved = { ...this.#saved, ...change };
-    if (this.drainMs === null || this.#closed.signal.aborted) return;
+    if ((this.drainMs === null && change.deferred === undefined) || this.#closed.signal.aborted) return;
     this.#saving = this.#saving
       .then(() => writeReadiness(config.state_dir, this.#saved))
       .catch((error: unknown) => log.warn({ err: error }, "could not record the node's readiness"));
@@ -231,7 +298,7 @@ export class NodeRotation implements Rotation {
 
   async #repeat(work: () => Promise<void>): Promise<void> {
     const { signal } = this.#closed;
-    for (await this.#pause(signal); !signal.aborted; await this.#pause(signal)) await work();
+    for (await this.#pause(signal); !signal.aborted; await this.#pause(signal)) if (this.#isWatched()) await work();
   }
 
   async #pause(signal: AbortSignal | undefined, atMostMs = POLL_MS): Promise<void> {

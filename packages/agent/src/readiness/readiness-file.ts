@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
 import { type MetricsWanted, MetricsWantedSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { replaceFile } from '../host/atomic-file.ts';
+import type { PutBack } from '../upgrade/attempt/draining.ts';
 
 /** What a restarted agent needs in order to answer as before, even without the control plane. */
 export interface SavedReadiness {
@@ -11,6 +12,8 @@ export interface SavedReadiness {
   readonly isReturning: boolean;
   readonly wanted: readonly MetricsWanted[];
   readonly blockIntervalMs: number;
+  /** The hooks that put the node back once it has caught up, in order. */
+  readonly deferred: readonly PutBack[];
 }
 
 const NAME = 'readiness.json';
@@ -22,11 +25,12 @@ export async function readReadiness(stateDir: string): Promise<SavedReadiness> {
     };
     return {
       ...saved,
+      deferred: saved.deferred ?? [], // 0.3.0 wrote none
       wanted: saved.wanted.map((one) => fromJson(MetricsWantedSchema, one, { ignoreUnknownFields: true })),
     };
   } catch {
     // Missing or damaged: the node is judged again, as after its start.
-    return { serving: null, isReturning: false, wanted: [], blockIntervalMs: 0 };
+    return { serving: null, isReturning: false, wanted: [], blockIntervalMs: 0, deferred: [] };
   }
 }
 

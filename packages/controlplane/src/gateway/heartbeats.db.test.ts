@@ -74,6 +74,17 @@ describe('a heartbeat', () => {
       [serving.nodeId, { nodeId: returning.nodeId }],
     ]);
     expect(await load(Date.now() + 86_400_000)).toEqual({});
+
+    const { nodeId: withoutEndpoint } = await connectedNode('pool');
+    const heldWith = async (hooks: object[]) => {
+      const rollout = { chain_profile_id: 'pool', created_at: new Date(), hooks };
+      return [
+        ...(
+          await loadAwaitedInRotation(fixture.db, rollout, [withoutEndpoint, returning.nodeId])
+        ).awaitedInRotation.keys(),
+      ];
+    };
+    expect([await heldWith([]), await heldWith([{ drains: true }])]).toEqual([[], [withoutEndpoint]]);
   });
 
   it('wakes health checks only if its node is in maintenance', async () => {

@@ -1,5 +1,6 @@
 import { ROTATION_STATES, type SyncFacts } from '@hoodcloud/domain/node/rotation';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { isDrainHook, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson, storableText } from '../db/storable-json.ts';
@@ -49,7 +50,7 @@ export async function loadSyncFacts(db: Db, nodeIds: readonly string[]): Promise
  */
 export async function loadAwaitedInRotation(
   db: Db,
-  rollout: { readonly chain_profile_id: string; readonly created_at: Date },
+  rollout: { readonly chain_profile_id: string; readonly created_at: Date; readonly hooks?: unknown },
   nodeIds: readonly string[],
 ): Promise<Pick<RolloutSnapshot, 'awaitedInRotation'>> {
   const isCurrent = sql`r.reported_at > n.last_heartbeat_at - interval '1 minute'`;
@@ -62,9 +63,14 @@ export async function loadAwaitedInRotation(
        and n.state not in ('maintenance', 'terminated')
      order by n.node_type, r.since`.execute(db);
   if (missing.length === 0) return {};
+  const hooks = (rollout.hooks ?? []) as readonly VendorHook[];
+  // A node that is drained by hooks reports only while it is out.
+  const drainsByHook = hooks.some((hook) => isDrainHook(hook, hooks));
   const { rows: serving } = await sql<{ id: string; type: string }>`
-    select n.id, n.node_type as type from node_rotations r join nodes n on n.id = r.node_id
-     where r.node_id = any(${nodeIds}::uuid[]) and r.state = 'in' and ${isCurrent}`.execute(db);
+    select n.id, n.node_type as type from nodes n left join node_rotations r on n.id = r.node_id and ${isCurrent}
+     where n.id = any(${nodeIds}::uuid[]) and coalesce(r.state = 'in', ${drainsByHook} and n.state <> 'down')`.execute(
+    db,
+  );
   const pairs = missing.flatMap(({ type, ...node }) =>
     serving.filter((one) => one.type === type).map(({ id }) => [id, node] as const),
   );

@@ -9,7 +9,8 @@ import { checkpointsFor, componentFor, sharedByAdapters } from '../../components
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { faultPointFromEnvironment } from '../../host/fault-point.ts';
-import { needsDrain, standInForAgent } from '../../readiness/drain-from-command.ts';
+import { standInForAgent } from '../../readiness/drain-from-command.ts';
+import { ownComponent } from '../../self-upgrade/own-component.ts';
 import { isAgentRunning, lockAgent } from '../../state/agent-lock.ts';
 import type { Rotation } from '../../upgrade/attempt/draining.ts';
 import { AttemptStore, logQuarantine } from '../../upgrade/record/attempt-store.ts';
@@ -94,14 +95,15 @@ export async function openLocalRollback(config: AgentConfig): Promise<OpenedRoll
         );
       }
       const logger = log();
-      const rotation = needsDrain(config, binaryName) ? await standInForAgent(config, logger) : undefined;
+      const isAgent = ownComponent(config)?.binary_name === binaryName;
+      const rotation = isAgent ? undefined : await standInForAgent(config, logger);
       try {
         const store = await AttemptStore.open(config.state_dir, logQuarantine(logger));
         const { hand, prepare } = rollbackInThisProcess(config, shared, store, logger, rotation);
         await prepare();
         const result = await hand.rollBack(binaryName, agreed, onProgress);
         const step = { actionIndex: 0, action: 'drain_node', progressPct: 100, phase: 'VERIFYING' } as const;
-        await rotation?.waitUntil('back', { report: (note) => onProgress({ ...step, note }) });
+        await rotation?.returned({ report: (note) => onProgress({ ...step, note }) });
         return result;
       } finally {
         await rotation?.close();

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { describeError } from '../../errors/agent-error.ts';
 import { timesTheStop } from '../actions/stop-conditions.ts';
 import { runVendorCommand, vendorHookAction } from '../actions/vendor-hook.ts';
-import type { UpgradeAction } from '../executor/action.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { type Execution, type ExecutionOutcome, execute } from '../executor/executor.ts';
 import { withinBudget } from '../executor/time-limit.ts';
 
@@ -14,29 +14,45 @@ export interface Waiting {
   readonly report: (note: string) => void;
 }
 
+/** A command of a drain hook that puts the node back. */
+export interface PutBack {
+  readonly binaryName: string;
+  readonly hook: VendorHook;
+  readonly kind: 'step' | 'undo';
+  /** Where its output is kept. */
+  readonly backupDir: string;
+}
+
 /** A node's place in its load balancers, which all of its components share. */
 export interface Rotation {
   /** How long balancers need to notice a change; null without a readiness endpoint. */
   readonly drainMs: number | null;
-  /** A hook has put the node back since one last took it out, perhaps in the attempt of another component. */
+  /** A hook has put the node back, or is deferred to, since one last took it out. It may be another component's. */
   putBackByHook: boolean;
   /** Keeps the node out until the returned function is called. */
   hold(): () => void;
   /** Waits until the node has been out for `drainMs`. @throws AgentError `invalid_config` if balancers cannot be told */
   drained(waiting: Waiting): Promise<void>;
-  /** Waits for a limited time until the node has caught up, or until it is also back in rotation. */
-  waitUntil(goal: 'caught_up' | 'back', waiting: Waiting): Promise<void>;
+  /** Waits for a limited time until the node has caught up. @returns false if a hook may not put it back yet */
+  caughtUp(waiting: Waiting): Promise<boolean>;
+  /** Runs the command once the node has caught up, even after a restart of the agent. */
+  defer(putBack: PutBack): Promise<void>;
+  /** Call before a hook takes the node out. It drops the deferred commands. @returns whether there were any */
+  takeOut(): Promise<boolean>;
+  /** Waits for a limited time until the readiness endpoint has brought the node back. */
+  returned(waiting: Waiting): Promise<void>;
 }
 
 export interface DrainOptions {
   readonly rotation?: Rotation | undefined;
+  readonly binaryName: string;
   readonly log: Logger;
   readonly hooks: readonly VendorHook[];
   /** Aborts when the swap of an armed upgrade is due, which waits for no balancer. */
   readonly due?: AbortSignal | undefined;
 }
 
-/** The limit of `waitUntil`. The component takes no other command in the meantime. */
+/** How long a command waits for its node to catch up. The component takes no other command in the meantime. */
 export const CATCH_UP_MS = 120_000;
 /** Beyond the drain itself, for reading the node's status. */
 const MARGIN_MS = 60_000;
@@ -46,6 +62,8 @@ export class Draining {
   readonly #execution: Execution;
   readonly #options: DrainOptions;
   #release: (() => void) | undefined;
+  /** The node had yet to catch up after an earlier stop. */
+  #wasBehind = false;
 
   constructor(execution: Execution, options: DrainOptions) {
     this.#execution = execution;
@@ -82,8 +100,7 @@ export class Draining {
   async putBack(): Promise<void> {
     if (!this.#execution.params.before.wantedRunning) return;
     for (const hook of this.#hooksAt('after_health')) {
-      await this.#beforePutBack(hook);
-      await this.#run(hook);
+      if (await this.#awaitOrDefer(hook, 'step')) await this.#run(hook);
     }
   }
 
@@ -123,10 +140,10 @@ export class Draining {
     // At a fork every node stops at once, and only the control plane's confirmation would put them back.
     if (this.#execution.params.atFork) return { ...action, isAlreadyDone: async () => true };
     const whenCaughtUp =
-      (run: UpgradeAction['execute']): UpgradeAction['execute'] =>
+      (kind: PutBack['kind'], run: UpgradeAction['execute']): UpgradeAction['execute'] =>
       async (params) => {
         if (!params.before.wantedRunning) return;
-        await this.#beforePutBack(hook);
+        if (!(await this.#awaitOrDefer(hook, kind))) return;
         await withinBudget(action.name, action.timeoutMs(params), (signal) => run({ ...params, signal }));
       };
     if (hook.at === 'after_health') {
@@ -134,27 +151,31 @@ export class Draining {
         ...action,
         timeoutMs: (params) => action.timeoutMs(params) + CATCH_UP_MS + MARGIN_MS,
         // An agent may restart during the wait, which is no reason to undo a healthy upgrade.
-        execute: whenCaughtUp(vendorHookAction({ ...hook, repeatable: true }).execute),
+        execute: whenCaughtUp('step', vendorHookAction({ ...hook, repeatable: true }).execute),
       };
     }
     return {
       ...action,
-      execute: (params) => {
-        if (rotation) rotation.putBackByHook = false;
+      execute: async (params) => {
+        if (await rotation?.takeOut()) this.#wasBehind = true;
         return action.execute(params);
       },
-      compensate: whenCaughtUp(action.compensate),
+      compensate: whenCaughtUp('undo', action.compensate),
       undoTimeoutMs: () => null,
       undoneLast: true,
     };
   }
 
-  async #beforePutBack(hook: VendorHook): Promise<void> {
-    const { rotation } = this.#options;
-    if (rotation === undefined) return;
-    const wasStopped = this.#execution.progress.steps.some(({ name }) => name === 'stop_node');
-    if (wasStopped && !rotation.putBackByHook) await rotation.waitUntil('caught_up', this.#waiting(hookStepName(hook)));
+  /** @returns whether to run the hook now. If not, the rotation runs it later, so that a repair need not queue behind it */
+  async #awaitOrDefer(hook: VendorHook, kind: PutBack['kind']): Promise<boolean> {
+    const { rotation, binaryName } = this.#options;
+    if (rotation === undefined) return true;
+    const { progress, params } = this.#execution;
+    const mayBeBehind = this.#wasBehind || progress.steps.some(({ name }) => name === 'stop_node');
+    const isReady = !mayBeBehind || (await rotation.caughtUp(this.#waiting(hookStepName(hook))));
+    if (!isReady) await rotation.defer({ binaryName, hook, kind, backupDir: params.backupDir });
     rotation.putBackByHook = true;
+    return isReady;
   }
 
   async #drainAgain(): Promise<void> {
@@ -164,7 +185,7 @@ export class Draining {
       (hook) => hook.undo && this.#isInEffect(hookStepName(hook)),
     );
     const hooks = rotation.putBackByHook && !isUndoneByHook ? this.#hooksAt('before_stop') : [];
-    rotation.putBackByHook = false;
+    if (this.#hooksAt('before_stop').length > 0) await rotation.takeOut();
     for (const hook of hooks) await this.#run(hook);
     if (rotation.drainMs === null || (await this.#execution.params.runtime.status()).mainPid === null) return;
     await rotation.drained(this.#waiting('drain_node'));
@@ -173,11 +194,7 @@ export class Draining {
   async #run(hook: VendorHook): Promise<void> {
     const { params } = this.#execution;
     const { report } = this.#waiting(hookStepName(hook));
-    params.runtime.hooks.check(hook.command);
-    await params.runtime.hooks.end(hook.name); // it may have outlived an earlier agent
-    await withinBudget(hookStepName(hook), hook.timeoutMs + HOOK_END_MS, (signal) =>
-      runVendorCommand(hook, hook.command, { ...params, signal, onProgress: (_, note) => report(note) }, 'step'),
-    );
+    await runDrainHook(params.runtime, { hook, kind: 'step', backupDir: params.backupDir }, report);
   }
 
   #hooksAt(point: VendorHook['at']): VendorHook[] {
@@ -206,4 +223,19 @@ export class Draining {
     this.#options.log.error({ err: error }, 'the load balancer could not be told about the node');
     this.#waiting('drain_node').report(`check the load balancer: ${describeError(error).message}`);
   }
+}
+
+/** Runs a drain hook outside the recorded steps. @throws AgentError `hook_failed` */
+export async function runDrainHook(
+  runtime: ActionParams['runtime'],
+  { hook, kind, backupDir }: Omit<PutBack, 'binaryName'>,
+  report: Waiting['report'],
+): Promise<void> {
+  const command = kind === 'step' ? hook.command : hook.undo;
+  if (command === null) return;
+  runtime.hooks.check(command);
+  await runtime.hooks.end(hook.name); // it may have outlived an earlier agent
+  await withinBudget(hookStepName(hook), hook.timeoutMs + HOOK_END_MS, (signal) =>
+    runVendorCommand(hook, command, { runtime, backupDir, signal, onProgress: (_, note) => report(note) }, kind),
+  );
 }

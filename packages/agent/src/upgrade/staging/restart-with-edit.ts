@@ -67,10 +67,10 @@ export async function runRestart(
     faultPoint: environment.faultPoint,
     now: environment.now,
   };
-  const draining = new Draining(execution, { ...environment, hooks, due });
+  const draining = new Draining(execution, { ...environment, binaryName: record.binaryName, hooks, due });
   if ((await draining.execute()) === 'completed' && isUp) await draining.tryPutBack();
   // The control plane restarts the next node as soon as this one has answered.
-  await environment.rotation?.waitUntil('back', { signal: due, report: () => undefined });
+  await environment.rotation?.returned({ signal: due, report: () => undefined });
   return record.progress.failure;
 }
 
