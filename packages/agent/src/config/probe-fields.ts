@@ -61,7 +61,7 @@ export const probeFields = {
   ),
   validators: described(
     z.optional(z.array(validator)),
-    'Indices or public keys of the Ethereum validators that depend on this component. A beacon duty requires it; ' +
+    'Indices or public keys of the Ethereum validators that depend on this component. A beacon duty uses them instead of the loaded keys; ' +
       'write `[]` if there are none. Without a `keymanager` endpoint, these are the validators whose attestations are checked.',
   ),
   validator_client: described(

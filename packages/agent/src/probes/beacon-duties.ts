@@ -1,5 +1,6 @@
 import type { ProbeResponse } from '@hoodcloud/domain/health/probe-value';
 import type { DutyWindow } from '@hoodcloud/domain/node/node-duty';
+import { syncCommitteeEnd } from '@hoodcloud/domain/signing/sync-committee';
 import { type BeaconApi, BeaconFailure, type ChainClock } from './beacon-api.ts';
 import { listIn, numberAt } from './json-request.ts';
 
@@ -57,6 +58,21 @@ export class BeaconDuties {
     const read = (response: ProbeResponse) => listIn(response).map((duty) => slotWindow(duty, 'attests', clock));
     const ask = (one: number) => this.#api.ask(`/eth/v1/validator/duties/attester/${one}`, signal, read, indices);
     return (await Promise.all([ask(epoch), ask(epoch + 1)])).flat();
+  }
+
+  /**
+   * When they leave the sync committee; null if there is no such end to wait for.
+   * @throws BeaconFailure
+   */
+  async syncCommitteeEnd(
+    indices: readonly string[],
+    epoch: number,
+    clock: ChainClock,
+    signal: AbortSignal,
+  ): Promise<number | null> {
+    const next = epoch - (epoch % clock.epochsPerPeriod) + clock.epochsPerPeriod;
+    const seats = await Promise.all([epoch, next].map((one) => this.#syncCommittee(indices, one, clock, signal)));
+    return syncCommitteeEnd(seats.flat(), clock.genesisMs + next * clock.epochMs);
   }
 
   async #proposals(

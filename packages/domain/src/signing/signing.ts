@@ -18,6 +18,8 @@ export interface SigningFacts extends Turns {
   readonly unit: TurnUnit;
   readonly keys: SigningKeys | null;
   readonly standing: Standing | null;
+  /** The rest of a sync committee that a restart should wait for. */
+  readonly syncCommitteeSeconds?: number;
   /** The turn in progress; null while the node is down or catching up. */
   readonly currentTurn: number | null;
   /** How many more blocks it can miss before it is jailed. */

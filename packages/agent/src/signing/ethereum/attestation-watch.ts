@@ -1,11 +1,14 @@
 import { type BeaconValidator, dueIn, epochMark, standingIn } from '@hoodcloud/domain/signing/attestations';
+import { MOST_KEYS_TO_WAIT } from '@hoodcloud/domain/signing/sync-committee';
 import { type BeaconApi, BeaconFailure, type ChainClock } from '../../probes/beacon-api.ts';
+import { BeaconDuties } from '../../probes/beacon-duties.ts';
 import type { SigningReading, TurnLog } from '../signing-reader.ts';
 
 /** Rewards exist for an epoch once the next one has ended. */
 const REWARDS_AFTER_EPOCHS = 2;
 /** They are costly for the beacon node, so a request that failed is repeated only this often. */
 const REWARD_TRIES_PER_EPOCH = 4;
+const COMMITTEE_TIMEOUT_MS = 5_000;
 
 interface Epoch {
   readonly due: readonly string[];
@@ -33,6 +36,7 @@ export class AttestationWatch {
   #contact: { readonly since: number; readonly clock: ChainClock } | null = null;
   #listed: { readonly digest: string; readonly epoch: number; readonly all: BeaconValidator[] } | null = null;
   #genesisMs: number | null = null;
+  #committee: { readonly of: readonly BeaconValidator[]; readonly endsAt: number | null } | null = null;
   #rewardsDueAt = 0;
   #hasRewards = false;
 
@@ -81,8 +85,33 @@ export class AttestationWatch {
     }
     // A beacon node whose head is still in the previous epoch may refuse the current one.
     const [error] = errors.length > 1 && !this.#hasRewards ? errors : [];
+    const committeeMs = ((await this.#committeeEnd(validators, current, clock)) ?? 0) - this.#now();
     const currentTurn = Math.floor(epochAt(this.#now()));
-    return { standing: standingIn(current, validators), currentTurn, ...(error && { error }) };
+    return {
+      standing: standingIn(current, validators),
+      currentTurn,
+      ...(committeeMs > 0 && { syncCommitteeSeconds: Math.ceil(committeeMs / 1000) }),
+      ...(error && { error }),
+    };
+  }
+
+  /** Asked once for each listing of the validators. If the beacon node does not say, its last answer stands. */
+  async #committeeEnd(
+    validators: readonly BeaconValidator[],
+    epoch: number,
+    clock: ChainClock,
+  ): Promise<number | null> {
+    if (this.#committee?.of === validators) return this.#committee.endsAt;
+    const indices = dueIn(epoch, validators);
+    if (indices.length === 0 || indices.length > MOST_KEYS_TO_WAIT) return null;
+    const endsAt = await new BeaconDuties(this.#api)
+      .syncCommitteeEnd(indices, epoch, clock, AbortSignal.timeout(COMMITTEE_TIMEOUT_MS))
+      .catch((error: unknown) => {
+        if (!(error instanceof BeaconFailure)) throw error;
+        return this.#committee?.endsAt ?? null;
+      });
+    this.#committee = { of: validators, endsAt };
+    return endsAt;
   }
 
   async #connect(turns: TurnLog): Promise<{ since: number; clock: ChainClock }> {

@@ -5,7 +5,7 @@ import type { BeaconApi } from '../../probes/beacon-api.ts';
 import { BeaconDuties } from '../../probes/beacon-duties.ts';
 import type { MomentWait, MomentWaiting } from '../../upgrade/executor/action.ts';
 import type { SigningSource } from '../signing-reader.ts';
-import { ethereumSigner } from './ethereum-reader.ts';
+import { type EthereumSigner, ethereumSigner } from './ethereum-reader.ts';
 import { listKeys } from './loaded-keys.ts';
 
 const QUESTIONS_MS = 10_000;
@@ -16,19 +16,29 @@ const VALIDATORS_PER_SLOT = 4;
  * Waits for the longest gap between the proposals and attestations of a node's Ethereum validators. They need every
  * component of the node, so the execution client waits too.
  */
-export function dutyWait({ component, siblings, probes }: SigningSource): MomentWait | null {
+export function dutyWait(source: SigningSource): MomentWait | null {
+  const beacon = signersOf(source)[0]?.beacon;
+  return beacon ? async (waiting) => awaitGap(beacon, (await validatorKeys(source)) ?? [], waiting) : null;
+}
+
+/**
+ * The validators that the node's clients have loaded, or else those in agent.yaml; null if nothing names them.
+ * @throws ProbeFailure
+ */
+export async function validatorKeys(source: SigningSource): Promise<readonly string[] | null> {
+  const lists = await Promise.all(
+    signersOf(source).map(async ({ keymanagers, ids }) =>
+      keymanagers.size > 0 ? (await listKeys(keymanagers)).all : ids,
+    ),
+  );
+  return lists.every((list) => list === null) ? null : lists.flatMap((list) => list ?? []);
+}
+
+function signersOf({ component, siblings, probes }: SigningSource): EthereumSigner[] {
   const node = [component, ...siblings];
-  const signers = node.flatMap(
+  return node.flatMap(
     (one) => ethereumSigner({ component: one, siblings: node.filter((other) => other !== one), probes }) ?? [],
   );
-  const beacon = signers[0]?.beacon;
-  if (!beacon) return null;
-  return async (waiting) => {
-    const keys = signers.map(async ({ keymanagers, ids }) =>
-      keymanagers.size > 0 ? (await listKeys(keymanagers)).all : (ids ?? []),
-    );
-    await awaitGap(beacon, (await Promise.all(keys)).flat(), waiting);
-  };
 }
 
 async function awaitGap(beacon: BeaconApi, ids: readonly string[], waiting: MomentWaiting): Promise<void> {

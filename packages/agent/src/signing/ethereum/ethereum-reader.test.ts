@@ -164,3 +164,20 @@ it('names the endpoint that is missing, and leaves a plain beacon node alone', a
   configure('teku', { ...at('beacon'), validators: [] });
   expect(reader).toBeNull();
 });
+
+it('reports how long a loaded key stays in the sync committee', async () => {
+  beacon.syncCommittees.set(0, [9]);
+  const reading = await runTo(10);
+  expect(reading?.syncCommitteeSeconds).toBe(Math.ceil((beacon.startOf(256 * 32) - now) / 1000));
+});
+
+it.each([
+  ['another key is in the next one', () => beacon.syncCommittees.set(1, [17])],
+  ['it has many keys', () => loaded?.push(...Array.from({ length: 100 }, (_, index) => 100 + index))],
+  ['the beacon node does not say', () => refused.splice(0, 2, /duties/, 500)],
+])('reports no sync committee to wait for if %s', async (_, arrange) => {
+  beacon.syncCommittees.set(0, [9]);
+  arrange();
+  const reading = await runTo(10);
+  expect([reading?.currentTurn, reading?.syncCommitteeSeconds]).toEqual([10, undefined]);
+});

@@ -14,7 +14,7 @@ const NO_KEYS =
 const NO_BEACON = "attestations can't be read: set endpoints.beacon in agent.yaml to the URL of its beacon node";
 
 /** Where a component's validators are listed, and who knows what they do. */
-interface EthereumSigner {
+export interface EthereumSigner {
   readonly keymanagers: ReadonlyMap<string, EndpointConfig>;
   /** The indices or public keys in agent.yaml. */
   readonly ids: readonly string[] | null;

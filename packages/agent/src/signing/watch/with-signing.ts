@@ -1,11 +1,13 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import type { MomentWait } from '../../upgrade/executor/action.ts';
+import { validatorKeys } from '../ethereum/duty-wait.ts';
 import type { SigningSource } from '../signing-reader.ts';
 import { momentWait } from './moment-wait.ts';
 import { SigningWatch } from './signing-watch.ts';
 
 interface Signing {
   readonly signing: SigningWatch;
+  readonly validatorKeys: () => Promise<readonly string[] | null>;
   readonly momentWait: (probes: readonly Probe[]) => MomentWait | null;
 }
 
@@ -16,6 +18,11 @@ export function withSigning<T extends SigningSource['component']>(components: re
     const node = { component, siblings: components.filter((other) => other !== component) };
     const signing = new SigningWatch(node);
     watches.push(signing);
-    return { ...component, signing, momentWait: (probes) => momentWait({ ...node, probes }, watches) };
+    return {
+      ...component,
+      signing,
+      validatorKeys: () => validatorKeys({ ...node, probes: [] }),
+      momentWait: (probes) => momentWait({ ...node, probes }, watches),
+    };
   });
 }

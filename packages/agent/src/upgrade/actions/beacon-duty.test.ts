@@ -2,6 +2,7 @@ import { BeaconMock, validatorKey } from '@hoodcloud/testkit/chains/beacon-mock'
 import { JsonServer } from '@hoodcloud/testkit/json-server';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ComponentProbes, type ProbeConfig } from '../../probes/component-probes.ts';
+import { ProbeFailure } from '../../probes/http-exchange.ts';
 import type { ActionParams } from '../executor/action.ts';
 import { dutyQuestion } from './duty-question.ts';
 
@@ -81,4 +82,14 @@ it('needs the validators and the endpoint in agent.yaml, unless the host has no 
   await expect(duty(0).execute(params({ validators: undefined }))).rejects.toThrow('needs validators');
   await expect(duty(0).execute(params({ endpoints: {} }))).rejects.toThrow('needs endpoints.beacon');
   await expect(duty(0).execute(params({ endpoints: {}, validators: [] }))).resolves.toBeUndefined();
+});
+
+it('uses the loaded keys if agent.yaml lists no validators', async () => {
+  chain.syncCommittees.set(0, [7]);
+  const ask = (validatorKeys) => duty(0).execute({ ...params({ validators: undefined }), validatorKeys });
+  await expect(ask(async () => [validatorKey(7)])).rejects.toThrow('validator 7 is in the sync committee');
+  await expect(ask(async () => [validatorKey(8)])).resolves.toBeUndefined();
+  await expect(ask(() => Promise.reject(new ProbeFailure('it is down')))).rejects.toThrow(
+    'unknown, because it is down',
+  );
 });

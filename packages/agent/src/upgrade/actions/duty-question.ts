@@ -8,6 +8,7 @@ import { AgentError } from '../../errors/agent-error.ts';
 import { type CommandEnd, lastWords } from '../../host/run-command.ts';
 import { BeaconApi, BeaconFailure } from '../../probes/beacon-api.ts';
 import { BeaconDuties } from '../../probes/beacon-duties.ts';
+import { ProbeFailure } from '../../probes/http-exchange.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { hookLogName, howItEnded, keepWords } from './vendor-hook.ts';
 
@@ -103,20 +104,21 @@ function stillOnDuty({ name, beacon, askAgain }: VendorHook, busy: Busy): AgentE
 async function askBeacon(
   { name, timeoutMs }: VendorHook,
   duty: BeaconDuty,
-  { probes, signal }: Pick<ActionParams, 'probes' | 'signal'>,
+  { probes, validatorKeys, signal }: Pick<ActionParams, 'probes' | 'validatorKeys' | 'signal'>,
 ): Promise<Busy | null> {
   const lacks = (field: string) =>
     new AgentError('invalid_config', `the duty ${name} needs ${field} for this component in agent.yaml`);
-  const validators = probes?.validators ?? null;
-  if (validators === null) throw lacks('validators (or validators: [] if it has none)');
-  if (validators.length === 0) return null;
-  const endpoint = probes?.endpoint(duty.endpoint) ?? null;
-  if (endpoint === null) throw lacks(`endpoints.${duty.endpoint}`);
-
-  const beacon = new BeaconApi(duty.endpoint, endpoint, timeoutMs);
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   try {
+    const validators = probes?.validators ?? (await validatorKeys?.()) ?? null;
+    if (validators === null) throw lacks('validators (or validators: [] if it has none) or endpoints.keymanager');
+    if (validators.length === 0) return null;
+    const endpoint = probes?.endpoint(duty.endpoint) ?? null;
+    if (endpoint === null) throw lacks(`endpoints.${duty.endpoint}`);
+
+    const beacon = new BeaconApi(duty.endpoint, endpoint, timeoutMs);
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     const indices = (await beacon.validators(validators, limit)).map(({ index }) => index);
+    if (indices.length === 0 && !probes?.validators) return null; // loaded keys whose deposits are pending
     if (indices.length === 0) throw new BeaconFailure('the beacon node knows none of the validators in agent.yaml');
     const windows = await new BeaconDuties(beacon).windows(indices, duty, Date.now(), limit);
     const now = Date.now();
@@ -124,7 +126,7 @@ async function askBeacon(
     return found && { freeInSeconds: Math.ceil((found.freeAt - now) / 1000), reason: found.first.what };
   } catch (error) {
     signal.throwIfAborted();
-    if (!(error instanceof BeaconFailure)) throw error;
+    if (!(error instanceof BeaconFailure || error instanceof ProbeFailure)) throw error;
     return { freeInSeconds: null, reason: `its duties are unknown, because ${error.message}` };
   }
 }

@@ -1368,6 +1368,13 @@ export declare type SigningReport = Message<"hoodcloud.agent.v1.SigningReport"> 
   standing: string;
 
   /**
+   * For how much longer one of its keys is in a sync committee. 0 if none is, or if the end is not worth waiting for.
+   *
+   * @generated from field: uint32 sync_committee_seconds = 70;
+   */
+  syncCommitteeSeconds: number;
+
+  /**
    * One mark for each of up to 100 turns, oldest first: S signed, P proposed, N voted nil, F some of its keys missed,
    * M missed, - not due, ? not read. They are kept across restarts of the node.
    *
