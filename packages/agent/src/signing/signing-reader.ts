@@ -52,6 +52,7 @@ export interface SigningReading {
   readonly network?: string;
   readonly keys?: SigningKeys;
   readonly standing?: Standing;
+  readonly syncCommitteeSeconds?: number;
   /** Left out while the node catches up. */
   readonly currentTurn?: number;
   readonly missableBlocks?: number;

@@ -89,7 +89,7 @@ export async function runAttempt(
     faultPoint,
     now,
   };
-  const draining = new Draining(execution, { ...environment, hooks, due });
+  const draining = new Draining(execution, { ...environment, binaryName: record.binaryName, hooks, due });
   if (way === 'confirmation' && hooks.some((hook) => hook.inRollback)) {
     await draining.putBack();
     return 'completed';
@@ -131,6 +131,7 @@ export async function paramsOfAttempt(
   return {
     runtime: component.runtime,
     probes: component.probes,
+    validatorKeys: component.validatorKeys,
     hostDifferences: component.hostDifferences,
     takesCheckpoint: dependsOnDataDir(request.checkpoint),
     forFork: request.isFork,

@@ -79,6 +79,8 @@ export interface ActionParams {
   readonly driftPolicy: 'fail' | 'overwrite';
   readonly driftReporting: DriftReporting;
   readonly probes?: ComponentProbes | undefined;
+  /** The Ethereum validators of the whole node; null if nothing names them. */
+  readonly validatorKeys?: (() => Promise<readonly string[] | null>) | undefined;
   readonly hostDifferences?: (() => Promise<readonly HostDifference[]>) | undefined;
   /** The attempt saves the chain data, or has to restore it. */
   readonly takesCheckpoint?: boolean;
@@ -185,6 +187,7 @@ export interface Component {
   readonly backupHome?: string | undefined;
   /** Absent where nothing reads the node, as in a local rollback. */
   readonly probes?: ComponentProbes;
+  readonly validatorKeys?: ActionParams['validatorKeys'];
   /** Compares its service with agent.yaml; absent where they cannot differ. */
   readonly hostDifferences?: ActionParams['hostDifferences'];
   /** Chosen by the profile's probes; null if one moment is as good as another. */

@@ -34,6 +34,7 @@ import { withAwaitedForks } from './load-known-forks.ts';
 import { loadLaterStaging } from './load-later-staging.ts';
 import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
 import { withEarlierArming } from './load-other-rows.ts';
+import { withSyncCommittees } from './load-sync-committees.ts';
 import { rolloutFacts } from './rollout-facts.ts';
 import { loadStartApproval } from './start-approval.ts';
 import { watchedNodeFacts } from './watched-node-facts.ts';
@@ -121,7 +122,7 @@ export async function loadRolloutSnapshot(
     ...(laterStaging.length > 0 && { laterStaging }),
     ...(only === null && (await loadHealthHolds(db, rolloutId, rollout.ended_at === null ? rollout.group_id : null))),
     chain,
-    fleet: awaiting,
+    fleet: await withSyncCommittees(db, rollout, now, awaiting),
     overrides: await loadOverrides(db, rollout.leader_id ?? rolloutId),
     ...(only === null && (await loadAwaitedInRotation(db, rollout, [...fleet.keys()]))),
     trust: await loadTrustOf(db, rollout, chains),
