@@ -27,6 +27,7 @@ import {
   recordedRequest,
   type UpgradeRequest,
 } from './record/upgrade-request.ts';
+import { adoptOpenRestart } from './staging/halt-height.ts';
 import { PreparedSwaps } from './staging/prepared-swaps.ts';
 import type { StagedCommand } from './staging/staged-commands.ts';
 import { type Staging, upgradeOf } from './staging/staging.ts';
@@ -102,12 +103,15 @@ export class UpgradeHandler {
    * @param isOurs false for attempts that another process owns
    */
   async resume(isOurs: (record: AttemptRecord) => boolean = () => true): Promise<void> {
+    if (this.#staging) for (const one of this.#components.values()) await adoptOpenRestart(this.#environment, one);
     const records = await this.#environment.store.list();
     for (const record of records) this.#remember(record.binaryName, recordedRequest(record));
     for (const component of this.#components.values()) {
-      const isOpen = records.some((one) => one.binaryName === component.binaryName && openOperations(one).length > 0);
+      const isOpen = records.some(
+        (one) => one.binaryName === component.binaryName && !one.restart && openOperations(one).length > 0,
+      );
       this.inTurn(component, async () => this.#staging?.resume(component, isOpen)).catch((error: unknown) =>
-        this.#environment.log.error({ err: error, component: component.binaryName }, 'a restart could not be resumed'),
+        this.#environment.log.error({ err: error, component: component.binaryName }, 'staging could not be resumed'),
       );
     }
     for (const record of records.toReversed()) {
@@ -350,6 +354,8 @@ export class UpgradeHandler {
       return;
     }
     const resumed = this.inTurn(component, async () => {
+      // It installs nothing, so a staged release is neither in its way nor used up.
+      if (record.restart) return this.#reports.onResult(await this.#operations.goOn(record, component));
       for (const [operation] of openOperations(record)) {
         log.info({ attempt, operation }, 'resuming after a restart');
         const order = recordedCommand(record, operation, component);

@@ -1,6 +1,7 @@
 import { fromJson, type JsonValue } from '@bufbuild/protobuf';
 import { type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
+import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
 import type { BeforeState, ConfigDrift } from '../executor/action.ts';
@@ -31,6 +32,20 @@ export interface AttemptRecord {
   readonly undoes?: string;
   /** Of an upgrade for a plan on a node under Cosmovisor. */
   readonly cosmovisor?: CosmovisorFork;
+  /**
+   * All that a restart for a halt height changes. Its record is removed when it ends, so that it neither supersedes an
+   * upgrade nor is rolled back in its place.
+   */
+  readonly restart?: KeyChange;
+}
+
+export interface KeyChange {
+  readonly path: string;
+  readonly edit: FileEdit;
+  /** What the undo writes; undefined removes the key. */
+  readonly previous: ConfigValue | undefined;
+  /** Once the node has been stopped, the undo starts it with the new value too. */
+  readonly outlastsUndo?: boolean;
 }
 
 /** One operation that was commanded for the attempt. */

@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { errnoOf } from '../../errors/agent-error.ts';
-import { syncFolder } from '../../host/atomic-file.ts';
+import { removeDurably, syncFolder } from '../../host/atomic-file.ts';
 import { namesInFolder } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { inTurnOf } from '../../host/timers.ts';
@@ -67,6 +67,10 @@ export class AttemptStore {
     if (this.#unsaved.has(record.attemptId)) this.#unsaved.set(record.attemptId, content);
     await inTurnOf(this.#writes, record.attemptId, () => writePrivateFile(this.#pathOf(record.attemptId), content));
     if (this.#unsaved.get(record.attemptId) === content) this.#unsaved.delete(record.attemptId);
+  }
+
+  async remove(attemptId: string): Promise<void> {
+    await inTurnOf(this.#writes, attemptId, () => removeDurably(this.#pathOf(attemptId)));
   }
 
   /** Keeps a record in memory after a failed `save`, so that this process still sees it as it is. */

@@ -1,6 +1,12 @@
-import { Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ArtifactKind, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { isPermanentError } from '@hoodcloud/domain/attempt/failure-class';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { planRollback } from '../../local-cli/rollback/rollback-plan.ts';
 import { ConfigAgent, type Fields } from '../../testing/upgrade/config-agent.ts';
+import { AttemptStore, attemptInProgress } from '../record/attempt-store.ts';
+import { StagedCommands } from './staged-commands.ts';
 
 const PATH = '/etc/node/app.toml';
 const appToml = (height: number) => `halt-height = ${height} # why\nhalt-time = 0\n`;
@@ -91,4 +97,87 @@ it.each([
     errorMessage: expect.stringContaining(`halt-height cannot be set in ${PATH}: ${why}`),
   });
   expect([agent.host.configs.get(PATH), agent.starts()]).toEqual([content, 0]);
+});
+
+it('waits for a good moment to stop, unless the height is near', async () => {
+  const startsAtWait: number[] = [];
+  agent.momentWait = async () => void startsAtWait.push(agent.starts());
+  await agent.send(Operation.STAGE, { ...armed(), healthProbes: {} });
+  await agent.send(Operation.UNSTAGE, { ...staged(), healthProbes: {}, haltHeightDue: true });
+  expect(startsAtWait).toEqual([0]);
+  expectRunning(0, 2);
+});
+
+it('is an attempt in progress while the node is stopped', async () => {
+  let open: unknown;
+  await agent.send(Operation.STAGE, armed(), async (point) => {
+    if (point === 'after:stop_node') open = await attemptInProgress(agent.stateDir);
+  });
+  expect([open, await attemptInProgress(agent.stateDir)]).toMatchObject([{ binaryName: 'node' }, undefined]);
+});
+
+it('leaves an earlier patch as the attempt to roll back', async () => {
+  const url = 'https://releases/patch';
+  const patch = {
+    attemptId: 'patch',
+    artifact: { kind: ArtifactKind.FILE, url, checksum: agent.host.publish(url, 'patch') },
+  };
+  await agent.send(Operation.UPGRADE, patch);
+  await agent.crashAt('after:stop_node', Operation.STAGE, armed());
+  expect(await (await StagedCommands.open(agent.stateDir)).of('node')).toMatchObject({ attemptId: 'first' });
+  const records = await AttemptStore.look(agent.stateDir, () => undefined).list();
+  expect(planRollback(records, null, () => false)).toMatchObject({ kind: 'go_back', record: { attemptId: 'patch' } });
+  expect(await agent.send(Operation.COMPENSATE, patch)).toMatchObject({ outcome: Outcome.ROLLED_BACK });
+});
+
+it('is cleared by the next command if the first ended before the stop', async () => {
+  await agent.send(Operation.STAGE, armed());
+  const failed = await agent.send(Operation.UNSTAGE, staged(), async (point) => {
+    if (point === 'after:write_configs') throw new Error('made to fail');
+  });
+  expect(isPermanentError(failed.errorCode)).toBe(false);
+  expectRunning(500, 1);
+  await agent.send(Operation.UNSTAGE, staged());
+  expectRunning(0, 2);
+});
+
+it('finishes a restart that 0.3.0 left half done', async () => {
+  const { checksum } = agent.host.process;
+  Object.assign(agent.host, { wanted: false, held: true, process: null });
+  agent.host.configs.set(PATH, appToml(500));
+  const artifact = { kind: 'ARTIFACT_KIND_FILE', url: 'https://releases/new', checksum: agent.target };
+  const names = { attemptId: 'first', binaryName: 'node' };
+  const step = (name, state) => ({ name, state, startedAtMs: 1, durationMs: 0, errorMessage: null });
+  const steps = [step('write_configs', 'executed'), step('stop_node', 'intended')];
+  const record = {
+    ...{ format: 1, ...names, createdAtMs: 1, outcome: null, operations: {}, logTail: [], confirmed: false },
+    payload: { ...names, ...staged(), operation: 'OPERATION_UPGRADE', artifact, activation: { height: '500' } },
+    before: {
+      wantedRunning: true,
+      crashed: false,
+      mainPid: 1,
+      mainPidStartedAt: 1,
+      installedChecksum: checksum,
+      runningChecksum: checksum,
+    },
+    progress: { direction: 'forward', steps, installedChecksum: checksum, failure: null },
+  };
+  const restart = {
+    path: PATH,
+    edit: { format: 'toml', keys: [{ path: ['halt-height'], value: 500 }] },
+    previous: 0,
+    record,
+  };
+  const folder = join(agent.dataDir, '.upgrade-backup');
+  await mkdir(folder, { recursive: true });
+  await writeFile(
+    join(folder, 'halt-height.node.json'),
+    JSON.stringify({ attemptId: 'first', height: 500, cleared: 0, open: { sets: true, restart } }),
+  );
+  await agent.resume();
+  await agent.resume();
+  expectRunning(500, 1);
+  expect(agent.host.process.checksum).toBe(checksum);
+  await agent.send(Operation.UNSTAGE, staged());
+  expectRunning(0, 2);
 });

@@ -1,9 +1,10 @@
+import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import { fromJson, type JsonValue } from '@bufbuild/protobuf';
-import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { create, fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
+import { ArtifactKind, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { isPermanentError } from '@hoodcloud/domain/attempt/failure-class';
 import { type KeyPath, keyText } from '@hoodcloud/domain/config/config-key';
-import { phaseOfStep } from '@hoodcloud/domain/state/upgrade-phase';
-import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
+import { hookPointOf, isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
@@ -12,14 +13,22 @@ import { ageMs } from '../../host/process-table.ts';
 import { readJsonIfIntact, writeJson } from '../../host/record-file.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { readDocument, requireHaltKey } from '../actions/edited-configs.ts';
+import { needsRestart, reachedStop } from '../actions/restart-actions.ts';
+import { AttemptOperations } from '../attempt/attempt-operations.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
+import { beginAttempt } from '../attempt/begin-attempt.ts';
 import type { Component } from '../executor/action.ts';
+import type { ExecutionProgress } from '../executor/executor.ts';
 import { mayHaveHalted } from '../fork/halt-notice.ts';
+import { type AttemptRecord, type KeyChange, payloadOf } from '../record/attempt-record.ts';
 import { readConfigEdit } from '../record/read-config-edits.ts';
-import type { AttemptCommand } from '../record/upgrade-request.ts';
-import { beginRestart, type Restart, runRestart } from './restart-with-edit.ts';
+import { type AttemptCommand, recordedCommand, recordedRequest } from '../record/upgrade-request.ts';
 
-type Command = Pick<AttemptCommand, 'component' | 'payload' | 'request'> & { readonly due?: AbortSignal };
+interface Command extends Pick<AttemptCommand, 'component' | 'payload' | 'request'> {
+  /** Ends the waits for load balancers. */
+  readonly due?: AbortSignal;
+  readonly onProgress: (progress: ExecutionProgress) => void;
+}
 
 /** The halt height that the agent last set for a component. It outlives the staged upgrade, which a renewal replaces. */
 interface HaltRecord {
@@ -27,8 +36,10 @@ interface HaltRecord {
   readonly height: number;
   /** What a cancel writes; absent if the key is removed. */
   readonly cleared?: ConfigValue | undefined;
-  /** Present until the node runs with the new value, or with the old one again. */
-  readonly open?: { readonly sets: boolean; readonly restart: Restart };
+  /** The agent's earlier height, which is still in the config if the restart has failed. */
+  readonly replaces?: number;
+  /** Only 0.3.0 writes it: a restart that has not ended. */
+  readonly open?: { readonly restart: KeyChange & { readonly record: AttemptRecord } };
 }
 
 interface HaltSetting {
@@ -51,7 +62,7 @@ export async function setHaltHeight(environment: RunEnvironment, command: Comman
   await requireHaltKey(component.runtime, path, setting.edit);
   const value = await currentValue(component, setting);
   const earlier = await readRecord(component);
-  const isOurs = earlier !== null && Number(value) === earlier.height;
+  const isOurs = earlier !== null && isOwnValue(value, earlier);
   const isSet = Number(value) === height;
   if (!isOurs && !isSet && Number(value ?? 0) !== 0) {
     const why = 'it holds another height; set it to 0 first';
@@ -59,8 +70,15 @@ export async function setHaltHeight(environment: RunEnvironment, command: Comman
   }
   const record = { attemptId: request.attemptId, height, cleared: isOurs ? earlier.cleared : isSet ? 0 : value };
   if (isSet && (isOurs || (await startedAfter(component, path)))) return writeRecord(component, record);
-  const restart = await beginRestart(environment, command, { path, edit: setting.edit, previous: value });
-  await finish(environment, component, { ...record, open: { sets: true, restart } }, command.due);
+  // A value that the operator wrote becomes the agent's only once the node has read it.
+  if (!isSet) await writeRecord(component, { ...record, ...(isOurs && { replaces: Number(value) }) });
+  await restart(environment, command, 'set', { path, edit: setting.edit, previous: value }).catch(
+    async (error: unknown) => {
+      await (isOurs ? writeRecord(component, earlier) : removeDurably(recordPath(component)));
+      throw error;
+    },
+  );
+  await writeRecord(component, record);
 }
 
 /**
@@ -75,36 +93,87 @@ export async function clearHaltHeight(environment: RunEnvironment, command: Comm
   if (await mayHaveHalted(component, height)) {
     return environment.log.warn({ path, height }, 'the node has halted, so its halt height stays set');
   }
-  if (Number(await currentValue(component, setting)) !== height) return removeDurably(recordPath(component)); // the operator has changed it since
+  const previous = await currentValue(component, setting);
   const edit = { ...setting.edit, keys: [{ path: key, value: record.cleared }] };
-  // Even a failed restart must not bring the height back.
-  const restart = await beginRestart(environment, command, { path, edit, previous: record.cleared });
-  await finish(environment, component, { ...record, open: { sets: false, restart } });
+  // Even a failed start must not bring the height back.
+  if (isOwnValue(previous, record))
+    await restart(environment, command, 'cleared', { path, edit, previous, outlastsUndo: true });
+  await removeDurably(recordPath(component));
 }
 
-/** Finishes a restart that a crash of the agent interrupted, so that the node does not stay down. */
-export async function resumeHaltHeight(environment: RunEnvironment, component: Component): Promise<void> {
-  const record = await readRecord(component);
-  if (record !== null) await finish(environment, component, record);
+/** Turns a restart that 0.3.0 left half done into an open attempt, which is resumed like any other. Never rejects. */
+export async function adoptOpenRestart({ store, log }: RunEnvironment, component: Component): Promise<void> {
+  try {
+    const found = await readRecord(component);
+    if (found?.open === undefined) return;
+    const { open, ...settled } = found;
+    const { record, ...change } = open.restart;
+    await store.save(asRestart(record, change));
+    await writeRecord(component, settled);
+  } catch (error) {
+    log.error({ err: error, component: component.binaryName }, 'a restart could not be resumed');
+  }
 }
 
-async function finish(
+async function restart(
   environment: RunEnvironment,
-  component: Component,
-  record: HaltRecord,
-  due?: AbortSignal,
+  command: Command,
+  goal: 'set' | 'cleared',
+  change: KeyChange,
 ): Promise<void> {
-  const { open, ...settled } = record;
-  if (open === undefined) return;
-  const failure = await runRestart(environment, component, open.restart, () => writeRecord(component, record), due);
-  const wasOnDuty = hookPointOf(failure?.action ?? '') === 'duty';
-  const isUntouched = phaseOfStep(failure?.action ?? '') === 'PREPARING';
-  const isSet = open.sets ? failure === null : isUntouched;
-  await (isSet ? writeRecord(component, settled) : removeDurably(recordPath(component)));
+  const { component, payload, request, due, onProgress } = command;
+  const record = asRestart(await beginAttempt({ component, payload, request }, environment.now()), change);
+  const operations = new AttemptOperations(environment, (_command, _attempt, progress) => onProgress(progress));
+  const armed = due && { checksum: request.artifact.checksum, due };
+  await operations.resume(record, { ...recordedCommand(record, 'UPGRADE', component), armed });
+  // Near the height, the control plane may restart the next node as soon as this one has answered.
+  await environment.rotation?.returned({ signal: due, report: () => undefined });
+  const { failure } = record.progress;
   if (failure === null) return;
-  const message = `the halt height could not be ${open.sets ? 'set' : 'cleared'}: ${failure.message}`;
-  // Any other failure is permanent, or the node would be restarted again every minute.
-  throw new AgentError(wasOnDuty ? 'still_on_duty' : isUntouched ? 'hook_failed' : 'config_edit_refused', message);
+  const untouched = hookPointOf(failure.action ?? '') === 'duty' ? 'still_on_duty' : 'hook_failed';
+  // After a stop the failure is permanent, or the node would be restarted again every minute.
+  const code = reachedStop(record) || isPermanentError(failure.code) ? 'config_edit_refused' : untouched;
+  throw new AgentError(code, `the halt height could not be ${goal}: ${failure.message}`);
+}
+
+/** Makes an open attempt of one that was begun with the fork's request. Nothing of the fork's release remains in it. */
+function asRestart(begun: AttemptRecord, change: KeyChange): AttemptRecord {
+  const { binaryName, before, progress } = begun;
+  const { installedChecksum } = before;
+  const fork = payloadOf(begun);
+  const { hooks } = recordedRequest(begun);
+  const kept = needsRestart(before) ? hooks.filter((hook) => hook.at === 'duty' || isDrainHook(hook, hooks)) : [];
+  const { operation, sourceVersion, budgets, healthProbes, haltHeightDue, artifact } = fork;
+  const attemptId = `restart.${binaryName}`;
+  const payload = create(UpgradePayloadSchema, {
+    attemptId,
+    operation,
+    binaryName,
+    sourceVersion,
+    targetVersion: sourceVersion,
+    artifact: {
+      kind: artifact?.kind === ArtifactKind.IMAGE ? ArtifactKind.IMAGE : ArtifactKind.FILE,
+      checksum: installedChecksum ?? artifact?.checksum ?? '',
+    },
+    hooks: fork.hooks.filter(({ name }) => kept.some((hook) => hook.name === name)),
+    haltHeightDue,
+    ...(budgets && { budgets }),
+    ...(healthProbes && { healthProbes }),
+  });
+  // It never expires, because an undo would restart the node as well.
+  const open = { commandId: randomUUID(), deadlineAtMs: Date.UTC(9999, 0), result: null, acknowledged: false };
+  return {
+    ...begun,
+    attemptId,
+    payload: toJson(UpgradePayloadSchema, payload),
+    progress: { ...progress, installedChecksum },
+    operations: { UPGRADE: open },
+    restart: change,
+  };
+}
+
+function isOwnValue(value: ConfigValue | undefined, { height, replaces }: HaltRecord): boolean {
+  return Number(value) === height || Number(value) === replaces;
 }
 
 function settingOf(payload: JsonValue): HaltSetting | null {

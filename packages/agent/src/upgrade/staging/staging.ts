@@ -26,7 +26,7 @@ import { type AttemptRecord, earlierSwap } from '../record/attempt-record.ts';
 import { refusal, resultOf } from '../record/attempt-result.ts';
 import { type AttemptCommand, readPayload, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { noteForkWarnings, offerToCosmovisor, surveyedAgain, withdrawFromCosmovisor } from './cosmovisor-staging.ts';
-import { clearHaltHeight, resumeHaltHeight, setHaltHeight } from './halt-height.ts';
+import { clearHaltHeight, setHaltHeight } from './halt-height.ts';
 import { moveAside, moveBack, removeAside } from './set-aside.ts';
 import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 
@@ -159,7 +159,7 @@ export class Staging {
     }
     await this.#orders.keep(staged);
     try {
-      await setHaltHeight(this.#environment, order);
+      await setHaltHeight(this.#environment, { ...order, onProgress });
       await offerToCosmovisor(staged, activationOf(staged) !== null, request, params);
     } catch (error) {
       await this.#discard(staged, component);
@@ -178,7 +178,8 @@ export class Staging {
     await this.#refuseBegun(attemptId);
     const found = await this.#orders.of(request.binaryName);
     if (found?.attemptId === attemptId) await this.#discard(found, component);
-    await clearHaltHeight(this.#environment, order);
+    const onProgress = (progress: ExecutionProgress): void => this.#onProgress(commandId, attemptId, progress);
+    await clearHaltHeight(this.#environment, { ...order, onProgress });
     const reported = { commandId, attemptId, operation: Operation.UNSTAGE, outcome: Outcome.COMPLETED };
     return create(CommandResultSchema, reported);
   }
@@ -194,7 +195,6 @@ export class Staging {
    * @param hasOpenAttempt an interrupted attempt may still need the room that an armed release has made
    */
   async resume(component: Component, hasOpenAttempt: boolean): Promise<void> {
-    await resumeHaltHeight(this.#environment, component);
     const staged = await this.#orders.of(component.binaryName);
     if (staged !== null) await removePrepared(this.#environment, component, staged.attemptId);
     if (!hasOpenAttempt) await this.bringBack(component);

@@ -1855,6 +1855,13 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   haltConfig?: ConfigEdit | undefined;
 
   /**
+   * The height is near, so that restart waits for no good moment.
+   *
+   * @generated from field: bool halt_height_due = 74;
+   */
+  haltHeightDue: boolean;
+
+  /**
    * Absent: the container keeps its arguments.
    *
    * @generated from field: hoodcloud.agent.v1.ArgsChange container_args = 23;
