@@ -270,6 +270,21 @@ create table governance_queries (
   constraint governance_queries_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE
 );
 
+create table halt_restarts (
+  rollout_node_id uuid not null,
+  goal text not null,
+  status text default 'restarting'::text not null,
+  began_at timestamp with time zone default clock_timestamp() not null,
+  baseline jsonb,
+  since timestamp with time zone,
+  failure text,
+  constraint halt_restarts_pkey PRIMARY KEY (rollout_node_id),
+  constraint halt_restarts_rollout_node_id_fkey FOREIGN KEY (rollout_node_id) REFERENCES rollout_nodes(id) ON DELETE CASCADE,
+  constraint halt_restarts_goal_check CHECK ((goal = ANY (ARRAY['armed'::text, 'unstaged'::text]))),
+  constraint halt_restarts_status_check CHECK ((status = ANY (ARRAY['restarting'::text, 'checking'::text, 'failed'::text, 'ended'::text])))
+);
+CREATE INDEX halt_restarts_open ON public.halt_restarts USING btree (status) WHERE (status <> 'ended'::text);
+
 create table health_validations (
   id uuid default gen_random_uuid() not null,
   node_id uuid not null,

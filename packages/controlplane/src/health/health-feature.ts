@@ -6,6 +6,7 @@ import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 import { heightDisagreements } from './height-disagreements.ts';
 import { missedTurns } from './missed-turns.ts';
+import { restartChecks } from './restart-checks.ts';
 import { catchUpWatch, upgradeWatch } from './upgrade-watch.ts';
 import { duplicateKeys, validatorIncidents } from './validator-incidents.ts';
 
@@ -18,6 +19,7 @@ export function healthFeature(services: Services, chainHealth: ChainHealthSource
       healthValidation(services, evaluators),
       heartbeatEvaluator(services, evaluators),
       catchUpWatch(services),
+      restartChecks(services, evaluators),
       upgradeWatch(services, evaluators),
       missedTurns(services),
       componentIncidents(services),

@@ -15,6 +15,8 @@ export type StagedNode = RolloutNodeRow & {
   readonly height: number | null;
   readonly agent_capabilities: readonly string[];
   readonly has_open_command: boolean;
+  /** The goal of its latest restart for a halt height. */
+  readonly restarted_for: 'armed' | 'unstaged' | null;
 };
 
 /**

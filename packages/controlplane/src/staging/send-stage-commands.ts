@@ -2,8 +2,8 @@ import { permanentStageError } from '@hoodcloud/domain/attempt/failure-class';
 import type { Handover, OtherRow } from '@hoodcloud/domain/fork/handover';
 import {
   ARMED_FOR_MS,
+  beforeRestart,
   goalToSend,
-  isRestarting,
   type StagedRollout,
   type StagedRow,
   type StageGoal,
@@ -27,13 +27,15 @@ import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollout
 import { loadForksOfNodes } from '../rollouts/snapshot/load-fork-positions.ts';
 import { loadOtherRows } from '../rollouts/snapshot/load-other-rows.ts';
 import { isTrustedRelease } from '../rollouts/snapshot/trusted-release.ts';
+import { beginRestartChecks, noteInheritedHeight } from '../rollouts/store/halt-restarts.ts';
 import { type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
 import { noteStageCommand, writeStageResult } from '../rollouts/store/staging-state.ts';
 import { followPatches } from '../rollouts/store/target-rows.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
-import { type ArmingGates, loadArmingGates, restartGoal } from './arming-gates.ts';
+import { type ArmingGates, loadArmingGates } from './arming-gates.ts';
 import { armingMetric } from './arming-metric.ts';
 import { handOverNode, type StagedNode } from './hand-over-node.ts';
+import { type DueRestart, mayRestart, reserveRestart } from './reserve-restart.ts';
 
 /** Limits concurrent downloads per rollout, since they share the release server and the chain's bandwidth. */
 export const STAGED_AT_ONCE = 20;
@@ -43,6 +45,7 @@ export const STAGED_AT_ONCE = 20;
  * @returns how many were sent
  */
 export async function sendStageCommands(db: Database, sources: TargetSources, log: Logger, now: Date): Promise<number> {
+  await beginRestartChecks(db);
   let reported = 0;
   for (const rolloutId of await rolloutsToStage(db)) {
     reported += await db.transaction().execute((tx) => sendForRollout(tx, sources, log, rolloutId, now));
@@ -89,8 +92,11 @@ async function sendForRollout(
   const arms = activatesOnHost && facts.status === 'running';
   const gates = arms || setsHaltHeight ? await loadArmingGates(tx, sources.chains, rollout, now) : null;
   let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
-  let isBusy = nodes.some((node) => isRestarting(factsOf(node, now, gates)));
-  isBusy ||= setsHaltHeight && (await restartsOtherClient(tx, rollout, now));
+  const restarts: DueRestart[] = [];
+  const send = (target: Omit<StageTarget, 'rollout'>): Promise<void> =>
+    sendStageCommand(tx, sources, { rollout, ...target }).catch((error: unknown) =>
+      refuse(tx, log, target.node, target.goal, error),
+    );
   let reported = 0;
   for (const node of nodes) {
     const others = node.status === 'pending' ? otherRows.get(node.node_id) : undefined;
@@ -100,38 +106,24 @@ async function sendForRollout(
     let goal = goalToSend(facts, row, now.getTime());
     // A host holds one release, so staging without arming would disarm the earlier one.
     if (handover.earlier && goal === 'staged') continue;
-    if (goal !== null && gates !== null && setsHaltHeight) {
-      goal = await restartGoal(tx, gates, { node, row, goal, isBusy, earlier: handover.earlier });
+    // With an earlier release for the same fork, the node runs with the height already.
+    if (goal && goal !== 'staged' && setsHaltHeight && !handover.earlier?.setsHaltHeight && mayRestart(node, goal)) {
+      const first = beforeRestart(goal, handover.earlier ? { ...row, stageGoal: row.stageGoal ?? 'staged' } : row);
+      if (first === 'restart') restarts.push({ node, goal });
+      goal = first === 'staged' ? first : null;
     }
     if (goal === null) continue;
     const downloads = goal !== 'unstaged' && node.stage_state !== 'staged' && node.stage_state !== 'armed';
     if (downloads && downloading >= STAGED_AT_ONCE) continue;
-    await sendStageCommand(tx, sources, { rollout, node, goal }).catch((error: unknown) =>
-      refuse(tx, log, node, goal, error),
-    );
+    if (goal === 'armed' && handover.earlier?.setsHaltHeight) await noteInheritedHeight(tx, node.id);
+    await send({ node, goal });
     downloading += downloads ? 1 : 0;
-    isBusy ||= isRestarting({ ...row, stageGoal: goal, hasOpenCommand: true });
     reported += 1;
   }
-  return reported;
-}
-
-/** Whether the rollout of another client is restarting a node of the chain for a halt height. */
-async function restartsOtherClient(tx: Db, { chain_profile_id, binary_name }: RolloutRow, now: Date): Promise<boolean> {
-  const commanded = await tx
-    .selectFrom('rollouts as r')
-    .innerJoin('rollout_nodes as rn', 'rn.rollout_id', 'r.id')
-    .innerJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
-    .innerJoin('nodes as n', 'n.id', 'rn.node_id')
-    .select(['rn.stage_goal as stageGoal', 'rn.stage_state as stageState', 'n.last_heartbeat_at'])
-    .where('r.chain_profile_id', '=', chain_profile_id)
-    .where('r.binary_name', '<>', binary_name)
-    .where(sql<boolean>`r.release_spec ? 'halt_config'`)
-    .where('c.result_taken_at', 'is', null)
-    .execute();
-  return commanded.some((row) =>
-    isRestarting({ ...row, hasOpenCommand: true, online: isOnline(row.last_heartbeat_at, now) }),
-  );
+  const restart =
+    gates && restarts.length > 0 && (await reserveRestart(tx, sources.chains, rollout, restarts, gates.context));
+  if (restart) await send(restart);
+  return reported + (restart ? 1 : 0);
 }
 
 /** A queued component stages nothing new while its group is paused, as a paused rollout does not. */
@@ -169,7 +161,9 @@ async function stagedNodes(
     .selectFrom('rollout_nodes as rn')
     .innerJoin('nodes as n', 'n.id', 'rn.node_id')
     .leftJoin('agent_commands as c', 'c.id', 'rn.stage_command_id')
+    .leftJoin('halt_restarts as hr', 'hr.rollout_node_id', 'rn.id')
     .selectAll('rn')
+    .select('hr.goal as restarted_for')
     .select(['n.last_heartbeat_at', 'n.platform', 'n.height', 'n.agent_capabilities', selectArtifactKind(binary_name)])
     .select((eb) =>
       eb
@@ -198,9 +192,15 @@ interface StageTarget {
   readonly rollout: RolloutRow;
   readonly node: StagedNode;
   readonly goal: StageGoal;
+  /** Only for a restart: whether its halt height is near. */
+  readonly isNear?: boolean;
 }
 
-async function sendStageCommand(tx: Db, sources: TargetSources, { rollout, node, goal }: StageTarget): Promise<void> {
+async function sendStageCommand(
+  tx: Db,
+  sources: TargetSources,
+  { rollout, node, goal, isNear }: StageTarget,
+): Promise<void> {
   const operation = goal === 'unstaged' ? 'UNSTAGE' : 'STAGE';
   const attempt = attemptId(rollout.id, node.node_id, node.attempt_count + 1);
   const settings = await loadCommandSettings(sources.chains, rollout);
@@ -212,13 +212,15 @@ async function sendStageCommand(tx: Db, sources: TargetSources, { rollout, node,
     rollout,
     row: { ...node, target_artifact: target },
     ...settings,
+    haltHeightDue: isNear === true,
     configs: operation === 'STAGE' ? configs.map(({ path, content }) => ({ path, content })) : [],
     lastWritten: (await lastWrittenChecksums(tx, [node.node_id], rollout.binary_name)).get(node.node_id) ?? {},
     fork: (await loadForksOfNodes(tx, rollout, [node.node_id])).get(node.node_id) ?? null,
     ...(goal === 'armed' && { activation: await activationOf(tx, sources, rollout, node.node_id) }),
   });
   await supersedeCommand(tx, node.stage_command_id);
-  const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout));
+  // Clearing a halt height takes as long as setting it.
+  const budgetMs = commandBudgetMs(isNear === undefined ? operation : 'STAGE', settings.runtime, storedHooks(rollout));
   const command = {
     nodeId: node.node_id,
     rolloutNodeId: node.id,

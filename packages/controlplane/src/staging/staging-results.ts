@@ -26,6 +26,7 @@ interface StagingResult {
   /** This is the latest staging command sent to the node. */
   readonly isLatest: boolean;
   readonly version: string;
+  readonly setsHaltHeight: boolean | null;
   readonly trialOutput: string | null;
   /** The binary that is staged for a plan is the one that runs. Agents before 0.3.0 do not refuse that. */
   readonly isOldBinary: boolean | null;
@@ -53,6 +54,7 @@ async function untaken(tx: Db): Promise<StagingResult[]> {
                       where own.id = c.rollout_id and other.status = 'running'), c.rollout_id) as "waitingId",
            n.stage_goal as goal, n.stage_state as state, n.stage_command_id is not distinct from c.id as "isLatest",
            r.target_version as version, c.result ->> 'trial_output' as "trialOutput",
+           r.release_spec ? 'halt_config' as "setsHaltHeight",
            r.activation = 'plan'
              and nullif(c.result ->> 'installed_checksum', '') = c.result ->> 'running_checksum' as "isOldBinary"
       from agent_commands c join rollout_nodes n on n.id = c.rollout_node_id join rollouts r on r.id = n.rollout_id
@@ -71,7 +73,8 @@ function stageResultOf(result: StagingResult): StageResult {
   }
   if (errorCode === 'already_begun') return { state: 'activated', error: null };
   if (outcome === null && (operation === 'UNSTAGE' || state === 'armed')) return { error: NO_ANSWER };
-  if (operation === 'STAGE') {
+  // A node that keeps the height of a canceled fork halts for good, so clearing it is tried again.
+  if (operation === 'STAGE' || (result.setsHaltHeight && !isPermanentError(errorCode))) {
     const error = whyNotReady(outcome, errorCode, errorMessage);
     const permanent = isPermanentError(errorCode);
     return { state: 'not_ready', error: permanent ? permanentStageError(error) : error, permanent };

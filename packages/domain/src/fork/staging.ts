@@ -1,5 +1,4 @@
 import { type QuorumFacts, staysBelow } from '../policy/quorum-facts.ts';
-import { type Reason, reason } from '../reasons/reasons.ts';
 import type { NodeUpgradeStatus } from '../state/node-upgrade-status.ts';
 import { isEndedRollout, type RolloutDirection, type RolloutStatus } from '../state/rollout-status.ts';
 
@@ -78,13 +77,13 @@ export function goalToSend(rollout: StagedRollout, row: StagedRow, now: number):
   if (row.stageState === 'not_ready' && row.stageErrorPermanent && goal !== 'unstaged') return null;
   if (goal !== row.stageGoal) return row.online || row.stageGoal !== null ? goal : null;
   if (row.hasOpenCommand) return null;
-  if (goal === 'unstaged') return row.stageState === 'unstaged' ? null : goal;
-  if (row.stageState === 'armed' && goal !== 'armed') return goal;
   const sinceMs = now - (row.stageChangedAt ?? 0);
+  if (goal === 'unstaged' && row.stageState !== 'not_ready') return row.stageState === 'unstaged' ? null : goal;
+  if (row.stageState === 'armed' && goal !== 'armed') return goal;
   const isDue =
     (row.stageState === 'not_ready' && sinceMs >= STAGE_AGAIN_MS) ||
     (row.stageState === 'armed' && sinceMs >= REARM_MS);
-  return isDue && row.online ? goal : null;
+  return isDue && (row.online || goal === 'unstaged') ? goal : null;
 }
 
 /**
@@ -100,56 +99,23 @@ export function awaitsStage(row: { readonly stageState?: StageState | null }): b
   return (row.stageState ?? null) === null || row.stageState === 'staging';
 }
 
-type Row = Pick<StagedRow, 'stageGoal' | 'stageState' | 'hasOpenCommand' | 'online'>;
-
-/** Whether a node is being restarted for its halt height. An offline agent does not hold up the others. */
-export function isRestarting(row: Row): boolean {
-  return row.hasOpenCommand && row.online && row.stageGoal !== null && restarts(row.stageGoal, row);
-}
-
 /**
- * The staging command to send in a rollout that sets halt heights. Arming and unstaging restart a node, so only one node
- * at a time gets them, or the chain would halt early. Downloading and disarming do not wait.
- * @param goal the command that is due
- * @param isBusy whether any node of the chain `isRestarting`
+ * What to send before a command that restarts the node for its halt height. Downloading and disarming restart nothing,
+ * so they do not wait for the node's turn. An offline agent gets no restart, because it would run whenever it returns.
+ * @returns `restart` once the node only waits for its turn; null if there is nothing to send
  */
-export function pacedGoal(goal: StageGoal, row: Row, isBusy: boolean): StageGoal | null {
-  if (goal === 'armed' && row.stageGoal === null) return 'staged';
-  if (goal === 'armed' && row.stageGoal === 'staged' && row.hasOpenCommand) return null;
-  if (!isBusy || !restarts(goal, row)) return goal;
-  return goal === 'unstaged' && row.stageGoal === 'armed' ? 'staged' : null;
-}
-
-/** Renewing an armed node does not restart it. */
-function restarts(goal: StageGoal, { stageState }: Pick<Row, 'stageState'>): boolean {
-  return goal === 'unstaged' || (goal === 'armed' && stageState !== 'armed');
-}
-
-/** A halt height must be gone before the node reaches it, whatever that costs. */
-const CLEAR_WITHIN_MS = 3_600_000;
-
-export interface RestartFacts {
-  /** The node runs with the fork's halt height. */
-  readonly haltIsSet: boolean;
-  /** Why the quorum guard would not let the node stop now; null if it would. */
-  readonly quorumHold: Reason | null;
-  /** The node alone has so much voting power that the guard never lets it stop. */
-  readonly exceedsQuorum: boolean;
-  /** The rollout has yielded its chain to a patch or to its replacement. */
-  readonly yielded: boolean;
-  /** Milliseconds until the height; null if unknown. */
-  readonly leftMs: number | null;
-}
-
-/**
- * Why a command that would restart a node for its halt height has to wait; null if it does not. A node that keeps the
- * height of a canceled fork halts for good, so clearing it waits only where waiting can help.
- */
-export function restartHold(goal: StageGoal, facts: RestartFacts): Reason | null {
-  const { haltIsSet, quorumHold, exceedsQuorum, yielded, leftMs } = facts;
-  if (goal === 'armed' && !haltIsSet) return quorumHold ?? (yielded ? reason('chain_yielded') : null);
-  const canWait = !exceedsQuorum && leftMs !== null && leftMs > CLEAR_WITHIN_MS;
-  return goal === 'unstaged' && haltIsSet && canWait ? quorumHold : null;
+export function beforeRestart(
+  goal: Exclude<StageGoal, 'staged'>,
+  {
+    stageGoal,
+    stageState,
+    hasOpenCommand,
+    online,
+  }: Pick<StagedRow, 'stageGoal' | 'stageState' | 'hasOpenCommand' | 'online'>,
+): 'staged' | 'restart' | null {
+  const mayBeArmed = stageGoal === 'armed' || (stageState === 'armed' && !hasOpenCommand);
+  if (goal === 'armed' ? stageGoal === null : mayBeArmed) return 'staged';
+  return online && !hasOpenCommand ? 'restart' : null;
 }
 
 /** Whether a node's own voting power reaches the limit of what may be down. */

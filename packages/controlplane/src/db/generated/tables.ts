@@ -201,6 +201,16 @@ export interface GovernanceQueriesTable {
   report: Buffer | null;
 }
 
+export interface HaltRestartsTable {
+  rollout_node_id: string;
+  goal: 'armed' | 'unstaged';
+  status: Generated<'restarting' | 'checking' | 'failed' | 'ended'>;
+  began_at: Generated<Date>;
+  baseline: unknown;
+  since: Date | null;
+  failure: string | null;
+}
+
 export interface HealthValidationsTable {
   id: Generated<string>;
   node_id: string;
@@ -779,6 +789,7 @@ export interface Tables {
   events: EventsTable;
   gateways: GatewaysTable;
   governance_queries: GovernanceQueriesTable;
+  halt_restarts: HaltRestartsTable;
   health_validations: HealthValidationsTable;
   idempotency_keys: IdempotencyKeysTable;
   incidents: IncidentsTable;

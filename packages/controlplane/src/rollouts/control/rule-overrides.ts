@@ -1,4 +1,5 @@
 import type { RolloutOverrides } from '@hoodcloud/contracts/http/policies';
+import { heldByRestarts } from '@hoodcloud/domain/rollout/gates/halt-restarts';
 import { type HeldRule, heldRules } from '@hoodcloud/domain/rollout/gates/start-gates';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import { isSamePerson, SAME_PERSON_ADVICE } from '../../auth/same-person.ts';
@@ -7,6 +8,7 @@ import { appendEvent, rolloutSubject } from '../../events/append-event.ts';
 import { reasonView, timestamp } from '../../http/views.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
+import { loadOpenRestarts } from '../store/halt-restarts.ts';
 import { nameNodesIn } from '../store/name-nodes.ts';
 
 /** The rule is not blocking this rollout, so there is nothing to override. */
@@ -80,7 +82,12 @@ async function refuseSamePerson(tx: Db, { rolloutId, rule, actor }: OverrideRequ
 
 async function holding(db: Db, chains: ChainLimits, rolloutId: string, now: number): Promise<HeldRule[]> {
   const snapshot = await loadRolloutSnapshot(db, rolloutId, chains, new Date(now), 'whole');
-  return snapshot === null ? [] : heldRules(snapshot, now);
+  if (snapshot === null) return [];
+  const restarts =
+    snapshot.rollout.activation === 'height'
+      ? await loadOpenRestarts(db, snapshot.chain.chainProfileId, new Date(now))
+      : [];
+  return [...heldRules(snapshot, now), ...heldByRestarts(restarts, { snapshot, now })];
 }
 
 /** A rollout's overrides, and the overridable rules that currently block it. */

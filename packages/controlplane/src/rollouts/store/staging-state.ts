@@ -59,7 +59,7 @@ export async function noteReplaced(tx: Db, rowId: string, note: string): Promise
 }
 
 /** Says why a node's command is held back, without changing its state. @param permanent only a person can end the wait */
-export async function noteStageWait(tx: Db, rowId: string, why: string, permanent: boolean): Promise<void> {
+export async function noteStageWait(tx: Db, rowId: string, why: string | null, permanent: boolean): Promise<void> {
   await tx
     .updateTable('rollout_nodes')
     .set({ stage_error: why, stage_error_permanent: permanent, updated_at: sql<Date>`now()` })

@@ -40,6 +40,10 @@ export class ArmedChain {
   readonly nodes = new Map<string, string>();
   /** The error code with which an agent refuses to stage a version; null if it succeeds. */
   refusal: (version: string, node: string) => string | null = () => null;
+  /** The error code with which every agent refuses to unstage. */
+  unstageRefusal: string | null = null;
+  /** While it is false, commands stay open. */
+  answers = true;
   /** What else the agents report when they have staged a version. */
   findings: (version: string) => Partial<Pick<CommandResult, 'trialOutput' | 'installedChecksum' | 'runningChecksum'>> =
     () => ({});
@@ -143,7 +147,7 @@ export class ArmedChain {
         if (answer.kind === 'roll_back') await beginRollback(db, id, answer.reason);
       }
       await stagingLoop(db, targets, LOG).run(new Date());
-      const answered = await this.#answer();
+      const answered = this.answers ? await this.#answer() : 0;
       const files = await this.#sources.files.chains.latest(this.id);
       await db.transaction().execute((tx) => refreshCalendar(tx, files, this.id));
       const after = JSON.stringify(await this.summary());
@@ -209,7 +213,7 @@ export class ArmedChain {
         .execute();
       for (const { id: commandId, payload } of open) {
         const { attemptId, operation, targetVersion, activation } = decodeUpgradePayload(payload);
-        const errorCode = operation === Operation.STAGE ? this.refusal(targetVersion, name) : null;
+        const errorCode = operation === Operation.STAGE ? this.refusal(targetVersion, name) : this.unstageRefusal;
         const refused = errorCode && { outcome: Outcome.REFUSED, errorCode, errorMessage: errorCode };
         if (activation && !refused) this.armings.push(`${name} ${targetVersion}`);
         const result = {
