@@ -2,9 +2,11 @@ import { UNAVAILABLE_STATES } from '@hoodcloud/domain/rollout/snapshot/availabil
 import { type RawBuilder, sql } from 'kysely';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 
-/** Joins `nodes n` with the nodes that are in flight in any rollout. */
+/** Joins `nodes n` with the nodes that are in flight in any rollout, or in a restart for a halt height. */
 export const FLYING = sql`
-  left join (select distinct node_id from rollout_nodes where status in ('in_progress', 'validating')) flying
+  left join (select distinct node_id from rollout_nodes where status in ('in_progress', 'validating')
+              union select rn.node_id from halt_restarts hr join rollout_nodes rn on rn.id = hr.rollout_node_id
+                     where hr.status in ('restarting', 'checking')) flying
     on flying.node_id = n.id`;
 
 /** The SQL equivalent of the domain's `isUnavailable`, for `nodes n` joined with `FLYING`. */

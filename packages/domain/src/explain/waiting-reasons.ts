@@ -363,6 +363,8 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   agent_completed: 'its health check starts at once',
   height_passed_idle: 'reported by its incident; whatever blocks the rollout has its own reason',
   fork_handed_over: 'the other rollout has its own reasons',
+  restart_in_turn: "shown with the node's staging",
+  restart_unhealthy: "shown with the node's staging",
   fork_reached: 'describes an incident',
   release_replaced: 'the other rollout has its own reasons',
   crossed_with_earlier_release: 'the other rollout has its own reasons',

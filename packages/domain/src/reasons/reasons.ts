@@ -123,6 +123,8 @@ export const REASONS = {
   },
   node_busy: { severity: 'info', sentence: '{node} is being changed by rollout {rollout}.' },
   node_held: { severity: 'info', sentence: '{node} is held by {actor} until {until}: {why}' },
+  restart_in_turn: { severity: 'info', sentence: 'Nodes restart one at a time, each with a health check.' },
+  restart_unhealthy: { severity: 'warning', sentence: '{node} is not healthy after its restart: {why}' },
   on_duty: { severity: 'info', sentence: '{node} is on duty ({duty}); {next}.' },
   duty_unknown: {
     severity: 'warning',

@@ -15,7 +15,7 @@ import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { KeptDownWatch } from '../../upgrade/attempt/kept-down.ts';
-import type { HostDifference } from '../../upgrade/executor/action.ts';
+import type { HostDifference, MomentWait } from '../../upgrade/executor/action.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { StagedCommands } from '../../upgrade/staging/staged-commands.ts';
 import { Staging } from '../../upgrade/staging/staging.ts';
@@ -32,6 +32,7 @@ export class ConfigAgent {
   readonly host = new FakeHost(checksumOf('old binary'));
   readonly target = this.host.publish(URL, 'new binary');
   readonly differences: HostDifference[] = [];
+  momentWait: MomentWait | null = null;
   readonly #folder: string;
   #commands = 0;
 
@@ -64,6 +65,11 @@ export class ConfigAgent {
       const die: FaultPoint = (reached) => (reached === point ? new Promise(() => died()) : Promise.resolve());
       this.send(operation, fields, die).then(() => failed(new Error(`${point} was never reached`)), failed);
     });
+    return this.resume();
+  }
+
+  /** Starts the agent, and lets it finish what was interrupted. */
+  async resume(): Promise<CommandResult | undefined> {
     const { handler, results } = await this.#start();
     await handler.resume();
     await handler.idle();
@@ -111,6 +117,7 @@ export class ConfigAgent {
       dataDir: this.dataDir,
       checkpoints: this.checkpoints(),
       hostDifferences: async () => this.differences,
+      momentWait: () => this.momentWait,
       runtime: new FakeRuntime(this.host),
     };
     const results: CommandResult[] = [];

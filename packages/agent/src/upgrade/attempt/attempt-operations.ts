@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises';
 import { fromJson, toJson } from '@bufbuild/protobuf';
 import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { OperationOutcome } from '@hoodcloud/domain/state/agent-operation';
@@ -260,6 +261,12 @@ export class AttemptOperations {
     const paths = request.configFiles.map(({ path }) => path);
     const reported = { commandId, operation: request.operation, outcome };
     const result = await resultOf(reported, record, component.runtime, paths, now());
+    if (record.restart) {
+      await store.remove(record.attemptId);
+      // It holds only logs, and would count as one of the backups that are kept.
+      if (outcome === 'completed') await rm(backupDirOf(component, record.attemptId), { recursive: true, force: true });
+      return result;
+    }
     if (outcome === 'completed') {
       const attempt = { configFiles: request.configFiles, backupDir: backupDirOf(component, record.attemptId) };
       Object.assign(result, await writtenConfigs(store, attempt, result.configChecksums));

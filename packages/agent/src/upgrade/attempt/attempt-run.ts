@@ -13,6 +13,7 @@ import { errorLines } from '../../runtime/service/error-line.ts';
 import { actionsOfConfirmation, actionsWith, givingWay, undoableActions } from '../actions/action-list.ts';
 import { dependsOnDataDir, withCheckpoint } from '../actions/checkpoint-actions.ts';
 import { withChosenMoment } from '../actions/choose-moment.ts';
+import { restartActions } from '../actions/restart-actions.ts';
 import { withInstallReady } from '../actions/stop-conditions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
@@ -68,15 +69,15 @@ export async function runAttempt(
       : actionsOfConfirmation(request.hooks);
   const params = { ...(await paramsOfAttempt(environment, component, record, request)), purpose: request.purpose };
   const { hooks } = request;
+  const restart =
+    record.restart &&
+    withChosenMoment(restartActions(record, record.restart, hooks), { component, record, request, log, now });
   const execution: Execution = {
-    actions: withReservation(
-      inRollback(withInstallReady(actions, due), hooks, record, store),
-      store,
-      component,
-      record,
-    ),
+    actions:
+      restart ??
+      withReservation(inRollback(withInstallReady(actions, due), hooks, record, store), store, component, record),
     reserve: reserveOf(store, component),
-    undo: inRollback(adapted(undoableActions(hooks)), hooks, record, store),
+    undo: restart ?? inRollback(adapted(undoableActions(hooks)), hooks, record, store),
     params,
     progress: record.progress,
     save: () => store.save(record),
@@ -95,7 +96,7 @@ export async function runAttempt(
     return 'completed';
   }
   const outcome = await draining.execute().finally(() => component.runtime.unlockInstaller?.());
-  if (outcome === 'completed' && record.undoes !== undefined) await draining.tryPutBack();
+  if (outcome === 'completed' && (record.undoes !== undefined || record.restart)) await draining.tryPutBack();
   return outcome;
 }
 

@@ -110,8 +110,12 @@ export function readCommand(command: Command): UpgradeRequest {
 }
 
 /** The UPGRADE stored in an attempt's record, which was validated when it arrived. */
-export function recordedRequest({ payload }: AttemptRecord): UpgradeRequest {
-  return readPayload(fromJson(UpgradePayloadSchema, payload));
+export function recordedRequest({ payload, restart }: AttemptRecord): UpgradeRequest {
+  const message = fromJson(UpgradePayloadSchema, payload);
+  return {
+    ...readPayload(message),
+    ...(restart && { purpose: message.haltHeightDue ? 'halt_height_due' : 'halt_height' }),
+  };
 }
 
 /** @throws AgentError `invalid_payload` that names the field */

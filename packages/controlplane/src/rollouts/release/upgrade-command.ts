@@ -202,6 +202,7 @@ interface CommandInput extends CommandSettings {
   readonly fork?: Fork | null;
   /** For STAGE: the condition on which the agent swaps the binary itself. */
   readonly activation?: Omit<Activation, keyof Message>;
+  readonly haltHeightDue?: boolean;
   /** For STAGE: the agent only downloads and verifies the release. */
   readonly prefetch?: boolean;
   /** For a rollback: the attempt that it reverts. */
@@ -254,6 +255,7 @@ export function upgradePayload(input: CommandInput): Buffer {
     ...(checkpoint && { checkpoint: { ...checkpoint, timeoutMs } }),
     restoreData: input.restoreData ?? DataRestore.UNSPECIFIED,
     prefetch: input.prefetch ?? false,
+    haltHeightDue: input.haltHeightDue ?? false,
     ...(input.activation && { activation: input.activation }),
     // A request may override the manifest's `drift`.
     refuseFirstWrite:

@@ -85,11 +85,6 @@ export function mayArm(candidate: StartCandidate, context: DecisionContext): boo
   return holds.length === 0 && stop === null;
 }
 
-/** Why the quorum guard would not let the node restart now; null if it would. */
-export function quorumHold(candidate: StartCandidate, context: DecisionContext): Reason | null {
-  return ask(['quorum_guard'], candidate, { ...context, underway: 0, chosen: [] }).holds[0]?.reason ?? null;
-}
-
 function ask(names: readonly StartGateName[], candidate: StartCandidate, context: GateContext): GateAnswer {
   const holds: Hold[] = [];
   let stop: Reason | null = null;
