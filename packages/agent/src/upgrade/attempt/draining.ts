@@ -99,7 +99,7 @@ export class Draining {
    * @throws AgentError `hook_failed`
    */
   async putBack(): Promise<void> {
-    if (!this.#execution.params.before.wantedRunning) return;
+    if (!(await this.#execution.params.service.shouldRun())) return;
     for (const hook of this.#hooksAt('after_health')) {
       if (await this.#awaitOrDefer(hook, 'step')) await this.#run(hook);
     }
@@ -143,8 +143,7 @@ export class Draining {
     const whenCaughtUp =
       (kind: PutBack['kind'], run: UpgradeAction['execute']): UpgradeAction['execute'] =>
       async (params) => {
-        if (!params.before.wantedRunning) return;
-        if (!(await this.#awaitOrDefer(hook, kind))) return;
+        if (!(await params.service.shouldRun()) || !(await this.#awaitOrDefer(hook, kind))) return;
         await withinBudget(action.name, action.timeoutMs(params), (signal) => run({ ...params, signal }));
       };
     if (hook.at === 'after_health') {

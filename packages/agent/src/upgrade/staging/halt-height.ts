@@ -122,7 +122,7 @@ async function restart(
   change: KeyChange,
 ): Promise<void> {
   const { component, payload, request, due, onProgress } = command;
-  const record = asRestart(await beginAttempt({ component, payload, request }, environment.now()), change);
+  const record = asRestart(await beginAttempt({ component, payload, request }, environment), change);
   const operations = new AttemptOperations(environment, (_command, _attempt, progress) => onProgress(progress));
   const armed = due && { checksum: request.artifact.checksum, due };
   await operations.resume(record, { ...recordedCommand(record, 'UPGRADE', component), armed });
