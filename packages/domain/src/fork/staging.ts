@@ -1,4 +1,3 @@
-import { type QuorumFacts, staysBelow } from '../policy/quorum-facts.ts';
 import type { NodeUpgradeStatus } from '../state/node-upgrade-status.ts';
 import { isEndedRollout, type RolloutDirection, type RolloutStatus } from '../state/rollout-status.ts';
 
@@ -116,14 +115,4 @@ export function beforeRestart(
   const mayBeArmed = stageGoal === 'armed' || (stageState === 'armed' && !hasOpenCommand);
   if (goal === 'armed' ? stageGoal === null : mayBeArmed) return 'staged';
   return online && !hasOpenCommand ? 'restart' : null;
-}
-
-/** Whether a node's own voting power reaches the limit of what may be down. */
-export function exceedsQuorum(power: bigint | null, { total, limit }: Pick<QuorumFacts, 'total' | 'limit'>): boolean {
-  return power !== null && power > 0n && total !== null && !staysBelow(power, total, limit);
-}
-
-/** What an operator can do about a node that `exceedsQuorum`. */
-export function quorumAdvice(chain: string): string {
-  return `the quorum guard never lets it restart for the halt height. To accept the restart, run \`hoodctl rollout override ROLLOUT quorum/${chain}\``;
 }
