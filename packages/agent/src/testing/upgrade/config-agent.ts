@@ -17,7 +17,7 @@ import { checksumOf } from '../../host/file-hash.ts';
 import { followService } from '../../lifecycle/keep-down.ts';
 import type { ManagedService } from '../../lifecycle/managed-service.ts';
 import type { RunEnvironment } from '../../upgrade/attempt/attempt-run.ts';
-import type { HostDifference } from '../../upgrade/executor/action.ts';
+import type { HostDifference, MomentWait } from '../../upgrade/executor/action.ts';
 import { checkUpgrade, type UpgradeFindings } from '../../upgrade/preflight/check-upgrade.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { serviceOf } from '../../upgrade/record/service-of.ts';
@@ -37,6 +37,7 @@ export class ConfigAgent {
   readonly host = new FakeHost(checksumOf('old binary'));
   readonly target = this.host.publish(URL, 'new binary');
   readonly differences: HostDifference[] = [];
+  momentWait: MomentWait | null = null;
   clockAheadMs = 0;
   firstContact: (() => Promise<boolean>) | undefined;
   readonly #folder: string;
@@ -80,6 +81,11 @@ export class ConfigAgent {
       const die: FaultPoint = (reached) => (reached === point ? new Promise(() => died()) : Promise.resolve());
       this.send(operation, fields, die).then(() => failed(new Error(`${point} was never reached`)), failed);
     });
+    return this.resume();
+  }
+
+  /** Starts the agent, and lets it finish what was interrupted. */
+  async resume(): Promise<CommandResult | undefined> {
     const { handler, results } = await this.#start();
     await handler.resume();
     await handler.idle();
@@ -132,6 +138,7 @@ export class ConfigAgent {
       dataDir: this.dataDir,
       checkpoints: this.checkpoints(),
       hostDifferences: async () => this.differences,
+      momentWait: () => this.momentWait,
       runtime: new FakeRuntime(this.host),
     };
     const results: CommandResult[] = [];

@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises';
 import { fromJson, toJson } from '@bufbuild/protobuf';
 import { type CommandResult, CommandResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { whyDown } from '@hoodcloud/domain/guards/run-intent';
@@ -251,6 +252,12 @@ export class AttemptOperations {
     const paths = request.configFiles.map(({ path }) => path);
     const reported = { commandId, operation: request.operation, outcome };
     const result = await resultOf(reported, record, component.runtime, paths, now());
+    if (record.restart) {
+      await store.remove(record.attemptId);
+      // It holds only logs, and would count as one of the backups that are kept.
+      if (outcome === 'completed') await rm(backupDirOf(component, record.attemptId), { recursive: true, force: true });
+      return result;
+    }
     const stoppedBecause = whyDown(await serviceOf(this.#environment, component).stored()) ?? '';
     Object.assign(result, { leftStopped: stoppedBecause !== '', stoppedBecause });
     if (outcome === 'completed') {
