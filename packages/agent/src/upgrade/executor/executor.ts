@@ -13,7 +13,7 @@ import {
   type StepState,
   wentAllTheWay,
 } from './attempt-progress.ts';
-import { withinBudget } from './time-limit.ts';
+import { repeatingReports, UNDO_TIMEOUT_MS, withinBudget, withUndoTimeouts } from './time-limit.ts';
 
 const OUTAGE_RETRY_MS = 500;
 
@@ -57,7 +57,11 @@ export interface Execution {
  * that sequences, times out, records and compensates actions, and it knows no specific action or runtime. It returns
  * every expected outcome and does not throw.
  */
-export async function execute(execution: Execution): Promise<ExecutionOutcome> {
+export function execute(execution: Execution): Promise<ExecutionOutcome> {
+  return repeatingReports(execution.onProgress, (onProgress) => runOrUndo({ ...execution, onProgress }));
+}
+
+async function runOrUndo(execution: Execution): Promise<ExecutionOutcome> {
   const { progress } = execution;
   if (progress.direction === 'forward') {
     const failure = await goForward(execution);
@@ -68,7 +72,7 @@ export async function execute(execution: Execution): Promise<ExecutionOutcome> {
   }
   await execution.faultPoint('before-undo');
   await execution.beforeUndo();
-  return goBack(execution);
+  return withUndoTimeouts(() => goBack(execution));
 }
 
 /** @returns the failure; null when the last action is done */
@@ -214,7 +218,10 @@ async function undoMakingRoom(execution: Execution, action: UpgradeAction): Prom
 }
 
 function undo(execution: Execution, action: UpgradeAction): Promise<void> {
-  const budget = (action.undoTimeoutMs ?? action.timeoutMs)(execution.params);
+  const { params } = execution;
+  const budget = action.undoTimeoutMs
+    ? action.undoTimeoutMs(params)
+    : Math.max(action.timeoutMs(params), UNDO_TIMEOUT_MS);
   return withinBudget(`undo of ${action.name}`, budget, async (signal) => {
     const full = paramsOf(execution, action, signal, true);
     full.onProgress(0, `undoing ${action.name}`);
