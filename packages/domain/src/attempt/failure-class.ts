@@ -9,6 +9,7 @@ const SETUP_ERRORS = {
   arguments_refused: 'node',
   attributes_unsupported: 'node',
   auto_remove: 'node',
+  binary_replaced: 'node',
   compose_refused: 'node',
   config_drift: 'node',
   config_edit_refused: 'node',

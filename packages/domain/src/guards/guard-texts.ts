@@ -39,6 +39,7 @@ export const GUARD_TEXTS: Readonly<Record<Guard, string>> = {
   disruption_budget: 'Disruption budgets have room',
   max_in_flight: 'The limit of nodes in flight has room',
   host_checks: 'The host matches agent.yaml',
+  running_release: 'The node runs what is installed, so that the backup holds it',
   drain: 'The node has been drained',
   signing_moment: 'It is a good moment for the validator',
   duty_checks: 'Duty checks on the host pass',

@@ -4,6 +4,7 @@ import { requireFreeSpace } from '../../host/free-space.ts';
 import { HostError } from '../../host/host-error.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
+import { requireStillInstalled } from './replaced-binary.ts';
 import { knownArtifact } from './wanted-checksum.ts';
 
 /** How long a running node waits for dpkg's lock. Most automatic updates end sooner. */
@@ -15,8 +16,11 @@ export async function requireStopConditions(params: ActionParams): Promise<void>
   if (await isStopUnderWay(params)) return;
   await withinBudget('stop_node', budgets.verifyMs, async () => {
     await Promise.all([
-      purpose === 'fork' && runtime.requireOnlyInstance ? runtime.requireOnlyInstance() : runtime.requireReady(),
+      purpose === 'fork' && runtime.requireOnlyInstance
+        ? runtime.requireOnlyInstance()
+        : runtime.requireReady(params.artifact),
       requireMigrationSpace(params),
+      requireStillInstalled(params),
     ]);
   });
 }

@@ -265,7 +265,8 @@ it('undoes what an interrupted try of its own had done, though the host showed i
 });
 
 it('takes a start for done only when the wanted artifact runs', async () => {
-  const { host, run, checksum } = scene();
+  const { host, run, checksum, attempt } = scene();
+  Object.assign(attempt, { purpose: 'fork' }); // an ordinary upgrade would be refused
   host.installed = checksum; // installed by somebody, but the old one still runs
   expect(await run()).toBe('completed');
   expect(host.process?.checksum).toBe(checksum);
