@@ -133,7 +133,7 @@ export function rolloutRoutes(api: FastifyInstance, parts: RolloutRouteParts): v
     response: { 200: rollbackPlanSchema },
     handler: async ({ params, query }) => {
       await requireRollout(db, params.id);
-      return planRollback(db, sources.targets.chains, { id: params.id }, query.keep_data);
+      return planRollback(db, sources, { id: params.id }, query.keep_data);
     },
   });
   for (const [path, kind] of Object.entries(CONTROLS)) {

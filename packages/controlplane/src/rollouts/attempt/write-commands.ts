@@ -61,6 +61,18 @@ export async function writeCommands(
   rollout: RolloutRow,
   rows: readonly CommandRow[],
 ): Promise<QueuedCommand[]> {
+  const { commands, budgetMs } = await buildCommands(tx, sources, operation, rollout, rows);
+  return insertCommands(tx, { rolloutId: rollout.id, operation, budgetMs }, commands);
+}
+
+/** The commands of `writeCommands`, and how long they may take. Changes nothing. */
+export async function buildCommands(
+  tx: Db,
+  sources: TargetSources,
+  operation: AgentOperation,
+  rollout: RolloutRow,
+  rows: readonly CommandRow[],
+): Promise<{ commands: Parameters<typeof insertCommands>[2]; budgetMs: number }> {
   const nodeIds = rows.map(({ node_id }) => node_id);
   const settings = await loadCommandSettings(sources.chains, rollout);
   // Undo and confirmation use the host's own record.
@@ -100,7 +112,7 @@ export async function writeCommands(
     ? 3 * (seconds === undefined ? DEFAULT_CHECKPOINT_MS : Math.ceil(1000 * seconds))
     : 0;
   const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout)) + checkpointMs;
-  return insertCommands(tx, { rolloutId: rollout.id, operation, budgetMs }, commands);
+  return { commands, budgetMs };
 }
 
 /** By node id, for the rows that are rolled back. */

@@ -8,8 +8,6 @@ import {
   DataRestore,
   DriftPolicy,
   type HealthProbes,
-  HookPoint,
-  HookSchema,
   LinkPolicy,
   Operation,
   SignaturePolicySchema,
@@ -18,6 +16,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { requiredCapabilities } from '@hoodcloud/contracts/wire/required-capabilities';
 import { encodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
+import { wireHooks } from '@hoodcloud/contracts/wire/wire-hooks';
 import { type ActionBudgets, scheduleToCloseMs } from '@hoodcloud/domain/attempt/activity-timeouts';
 import type { Fork } from '@hoodcloud/domain/fork/fork';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
@@ -326,27 +325,6 @@ function wireSignatures(
   if (kind === 'image' && vouchesForImages(rollout.manifest_key ?? null, threshold))
     return create(SignaturePolicySchema);
   return create(SignaturePolicySchema, { required, publicKeys: [...publicKeys], threshold });
-}
-
-const HOOK_POINTS: Readonly<Record<VendorHook['at'], HookPoint>> = {
-  before_stop: HookPoint.BEFORE_STOP,
-  before_install: HookPoint.BEFORE_INSTALL,
-  after_install: HookPoint.AFTER_INSTALL,
-  duty: HookPoint.DUTY,
-  after_health: HookPoint.AFTER_HEALTH,
-  on_error: HookPoint.ON_ERROR,
-};
-
-function wireHooks(hooks: readonly VendorHook[]) {
-  return hooks.map(({ at, command, undo, askAgain, ...hook }) =>
-    create(HookSchema, {
-      ...hook,
-      point: HOOK_POINTS[at],
-      command: [...command],
-      undo: [...(undo ?? [])],
-      ...(askAgain && { askAgain: { ...askAgain, exitCodes: [...askAgain.exitCodes] } }),
-    }),
-  );
 }
 
 /** 0 means the action's default. */
