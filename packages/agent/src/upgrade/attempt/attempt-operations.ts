@@ -29,6 +29,7 @@ import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts'
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
 import { keptDownBy } from './kept-down.ts';
+import { completeIfDoneLocally } from './repeated-rollback.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
 
@@ -112,6 +113,7 @@ export class AttemptOperations {
       await this.#requireLatest(record);
       reopen(record); // the host no longer shows what was done
     }
+    await completeIfDoneLocally(this.#environment.store, record);
     return this.#run(record, order);
   }
 

@@ -2851,6 +2851,13 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
    * @generated from field: string trial_output = 19;
    */
   trialOutput: string;
+
+  /**
+   * For a rollback that an operator ran on the host: the attempt to before which it returns.
+   *
+   * @generated from field: string locally_undone_attempt_id = 60;
+   */
+  locallyUndoneAttemptId: string;
 };
 
 /**
