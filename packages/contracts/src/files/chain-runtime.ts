@@ -25,21 +25,23 @@ export const chainRuntimeSchema = z.strictObject({
   budgets: z
     .strictObject({
       backup_seconds: timeout.describe(
-        'Timeout for backing up the current version and configs, in seconds. Default: 60.',
+        'Seconds that backing up the current version and configs may go without progress. Default: 60.',
       ),
       acquire_seconds: timeout.describe(
         'Timeout for downloading the artifact, in seconds. Default: 300, unless the preset sets it.',
       ),
-      verify_seconds: timeout.describe('Seconds for verifying; an upgrade adds `backup_seconds`. Default: 30.'),
+      verify_seconds: timeout.describe('Seconds that verifying the artifact may go without progress. Default: 30.'),
       stop_seconds: timeout.describe(
         'Timeout for stopping the node, in seconds. Default: 60, unless the preset sets it.',
       ),
       checkpoint_seconds: timeout.describe(
         'Time for copying files into a checkpoint of the chain data, in seconds: once before the stop and once after it. Default: 60.',
       ),
-      install_seconds: timeout.describe('Timeout for installing the artifact, in seconds. Default: 30.'),
-      configs_seconds: timeout.describe('Timeout for writing the config files, in seconds. Default: 30.'),
-      reload_seconds: timeout.describe('Timeout for reloading the service manager, in seconds. Default: 10.'),
+      install_seconds: timeout.describe('Seconds that installing the artifact may go without progress. Default: 30.'),
+      configs_seconds: timeout.describe('Seconds that writing the config files may go without progress. Default: 30.'),
+      reload_seconds: timeout.describe(
+        'Seconds that reloading the service manager may go without progress. Default: 10.',
+      ),
       start_seconds: timeout.describe(
         'Timeout for starting the node, in seconds. Default: 30, unless the preset sets it.',
       ),

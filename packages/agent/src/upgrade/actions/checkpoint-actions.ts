@@ -241,6 +241,7 @@ function restoringSteps({ checkpoints, record, policy }: Attempt, undoneId: stri
   const verify: UpgradeAction = {
     ...always,
     name: 'verify_checkpoint',
+    check: (params) => willRestore(params).then(() => ({})),
     execute: async (params) => void (await willRestore(params)),
     compensate: async () => undefined, // it only reads
   };
