@@ -38,9 +38,10 @@ export interface RuntimeAdapter {
   /**
    * Checks for problems, other than with the artifact, that would otherwise appear only after the stop: a service that
    * can't be started or stopped, or another instance writing to the data directory. Changes nothing.
+   * @param next what will be installed; a rollback may leave behind what the newer release has written
    * @throws RuntimeError with the reason
    */
-  requireReady(): Promise<void>;
+  requireReady(next?: WantedArtifact): Promise<void>;
   /** Only the check for another instance, where the others are too slow for a halted chain. */
   requireOnlyInstance?(): Promise<void>;
   /** Warnings for the operator about anything that could interfere with an upgrade or reinstall an old version. */
@@ -143,7 +144,12 @@ export interface RuntimeAdapter {
   /** The checks of `backupState`, such as for free space. Changes nothing. @throws RuntimeError with the reason */
   checkBackup?(backupDir: string, configPaths: readonly string[]): Promise<void>;
   /** Copies what an undo needs to `backupDir`, and fsyncs `manifest.json` last (spec "Backup Directory"). */
-  backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void>;
+  backupState(
+    backupDir: string,
+    configPaths: readonly string[],
+    signal: AbortSignal,
+    next?: WantedArtifact,
+  ): Promise<void>;
   /** Whether the backup is complete: it has a manifest and every checksum matches. */
   isBackedUp(backupDir: string): Promise<boolean>;
   /**

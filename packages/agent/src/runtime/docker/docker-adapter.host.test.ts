@@ -17,7 +17,7 @@ const binds = [
 /** By host: the tests that `npm test` runs. Containers are expensive, so the others are left to the full run. */
 const SAMPLES: Readonly<Record<string, RegExp>> = {
   contract: /adapter the (hold|backup) |is installed once|is refused when|is not started|never killed|says why/,
-  layer: /never go backwards/,
+  layer: /never go backwards|cache of 20/,
   compose: /has one container after an upgrade/,
   status: /has crashed when it exited|names its copy|a busy Docker|is named only if/,
 };

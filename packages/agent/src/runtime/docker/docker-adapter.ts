@@ -34,7 +34,7 @@ import { noteOverwritten, savedLayerHasFiles } from './backup/saved-layer.ts';
 import type { PullBackoff } from './images/image-pull.ts';
 import { ImageHistory } from './images/image-records.ts';
 import { ImageStore } from './images/image-store.ts';
-import { NodeImages } from './images/node-images.ts';
+import { isRollback, NodeImages } from './images/node-images.ts';
 import { defaultDockerConfig } from './images/registry-credentials.ts';
 import { layerConflicts } from './preflight/layer-checks.ts';
 import { Preflight } from './preflight/preflight.ts';
@@ -150,9 +150,9 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     return this.#hold.leave();
   }
 
-  override async requireReady(): Promise<void> {
+  override async requireReady(next?: WantedArtifact): Promise<void> {
     await this.requireOnlyInstance();
-    await this.#preflight.requireReplaceable(await this.#container(), AbortSignal.timeout(CHECK_MS));
+    await this.#preflight.requireReplaceable(await this.#container(), AbortSignal.timeout(CHECK_MS), next);
   }
 
   async requireOnlyInstance(): Promise<void> {
@@ -206,8 +206,11 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     await this.#service.release();
   }
 
-  async checkArtifact(artifact: WantedArtifact): Promise<readonly string[]> {
-    await this.#store.check(artifact);
+  async checkArtifact(
+    artifact: WantedArtifact,
+    options?: Pick<AcquireOptions, 'backupDirs'>,
+  ): Promise<readonly string[]> {
+    await this.#store.check(artifact, options?.backupDirs ?? []);
     return this.#preflight.checkFiles(await this.#container(), artifact);
   }
 
@@ -262,14 +265,20 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     await requireBackupPossible({ backupDir, artifactPath: null, configPaths });
   }
 
-  async backupState(backupDir: string, configPaths: readonly string[], signal: AbortSignal): Promise<void> {
+  async backupState(
+    backupDir: string,
+    configPaths: readonly string[],
+    signal: AbortSignal,
+    next?: WantedArtifact,
+  ): Promise<void> {
     for (const path of configPaths) await this.confine(path);
     const container = await this.#container();
-    await this.#preflight.requireReplaceable(container, signal);
+    await this.#preflight.requireReplaceable(container, signal, next);
     await this.#legacy.convert(dirname(backupDir));
     await this.#swap.requireNames(await keptBackups(dirname(backupDir)));
     signal.throwIfAborted();
-    const kept = { dir: backupDir, backup: await this.#backupOf(container) };
+    const rollback = next && isRollback(next) && { undoes: next.definition?.undoesAttemptId || null };
+    const kept = { dir: backupDir, backup: { ...(await this.#backupOf(container)), ...(rollback && { rollback }) } };
     await writeContainerBackup(backupDir, kept.backup);
     await saveContents(this.#engine, kept, signal);
     await this.#installer.noteBackup(kept);

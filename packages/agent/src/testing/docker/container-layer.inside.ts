@@ -74,3 +74,35 @@ it.each([
   });
   expect(await node.starts()).toHaveLength(1);
 });
+
+it.each([
+  [3, 'kept'],
+  [20, 'dropped'],
+])('a rollback goes on after the new release wrote a cache of %i MB, which is %s', async (megabytes, cache) => {
+  await node.run(v1.url);
+  await inside('echo 1 >/old/only/votes; mkdir /notes; echo mine >/notes/a; echo key >/notes/nodekey');
+  expect(await node.agent.upgrade(v2)).toMatchObject(COMPLETED);
+  await node.agent.confirm(v2);
+  await inside(`mkdir /cache; busybox dd if=/dev/zero of=/cache/index bs=1M count=${megabytes}`);
+  await inside('rm /notes/nodekey; echo 2 >/old/only/votes; echo 9 >/cache/priv_validator_state.json');
+  await expect(node.agent.adapter().requireReady(v1)).rejects.toMatchObject({ code: 'writable_layer' });
+  expect(await node.agent.rollBackLocally()).toMatchObject(COMPLETED);
+  expect(await read('/etc/spec /old/only/votes /notes/a /cache/priv_validator_state.json')).toEqual([
+    '1',
+    '2',
+    'mine',
+    '9',
+  ]);
+  expect(await inside('echo /notes/*')).toBe('/notes/a');
+  expect(await inside('[ -e /cache/index ] && echo kept || echo dropped')).toBe(cache);
+});
+
+it('an undo returns to the image that ran, although its tag had moved to the new one', async () => {
+  await sh(`docker pull ${v1.url} && docker pull ${v2.url} && docker tag ${v1.url} moving:latest`);
+  await node.run('moving:latest');
+  await sh(`docker tag ${v2.url} moving:latest`);
+  expect(await node.agent.upgrade(v2)).toMatchObject(COMPLETED);
+  expect(await read('/etc/spec')).toEqual(['2']);
+  expect(await node.agent.compensate(v2)).toMatchObject({ outcome: Outcome.ROLLED_BACK });
+  expect(await read('/etc/spec')).toEqual(['1']);
+});

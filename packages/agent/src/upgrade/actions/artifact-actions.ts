@@ -72,7 +72,7 @@ export const verifyOnly: UpgradeAction = {
   // safe to repeat, and worth it
   isAlreadyDone: async () => false,
   check: async (params) => {
-    await params.runtime.requireReady();
+    await params.runtime.requireReady(params.artifact);
     await requireMigrationSpace(params);
     if (params.freeSpace?.dataDir !== null) return {};
     const needs = `the migration needs ${params.freeSpace.bytes / 1e9} GB of free space`;
@@ -102,7 +102,7 @@ export const verifyArtifact: UpgradeAction = {
 /** @returns null if the artifact is already installed */
 async function verify(params: ActionParams): Promise<ArtifactHandle | null> {
   const { runtime, artifact, signal } = params;
-  await runtime.requireReady();
+  await runtime.requireReady(artifact);
   // A shortage that may pass must not disarm a fork. The stop checks again.
   if (params.purpose !== 'fork') await requireMigrationSpace(params);
   const handle = await runtime.findAcquiredArtifact(knownArtifact(params));

@@ -14,7 +14,7 @@ export async function saveContents(engine: DockerApi, kept: KeptBackup, signal: 
   await saveImage(engine, kept, signal);
   await saveNetworks(engine, backup.container, dir);
   const original = await engine.container(backup.container.Id);
-  if (original !== null) await saveLayer(engine, original, dir);
+  if (original !== null) await saveLayer(engine, original, kept);
 }
 
 /** Adds the contents to a backup of release 0.1.0, which relied on Docker to keep the container and its image. */

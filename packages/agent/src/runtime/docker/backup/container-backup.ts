@@ -15,6 +15,8 @@ export interface ContainerBackup {
   readonly image: ImageView;
   /** Digest of the image, as `RuntimeStatus` reports it. */
   readonly imageChecksum: string;
+  /** Set if the attempt is a rollback, with the id of the attempt that it undoes where that is known. */
+  readonly rollback?: { readonly undoes: string | null };
 }
 
 /** A backup and its directory, whose name is the attempt's id. */

@@ -1,14 +1,17 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { join, posix } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { syncFolder } from '../../../host/atomic-file.ts';
 import { writeJson } from '../../../host/record-file.ts';
 import { readBackupFile } from '../../backup/backup-manifest.ts';
 import { isKeyFile } from '../../tree/tree-entry.ts';
 import { CHANGE, ContainerFiles, type LayerChange } from '../api/container-files.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
+import { nullOnStatus } from '../api/docker-error.ts';
 import { isTempOrLog, TEMP_AND_LOG, WRITABLE_LAYER_LIMIT } from '../clone/clone-refusals.ts';
+import { writtenFiles } from '../clone/refusals-on-host.ts';
 import { isWithin } from '../clone/same-node.ts';
+import type { KeptBackup } from './container-backup.ts';
 
 const NAME = 'layer.json';
 const CARRIED = 'layer-carried.json';
@@ -17,12 +20,12 @@ const INIT = '/sbin/docker-init';
 /** Docker mounts these into containers, and leaves empty files with their names in the writable layer. */
 const DOCKER_MOUNTS = ['/etc/hosts', '/etc/mtab', '/etc/hostname', '/etc/resolv.conf', INIT, '/dev', '/proc', '/sys'];
 
-/** Path in the container → its tar archive in base64. It is small, since a container with over 1 MB is refused. */
+/** Path in the container → its tar archive in base64. It is small: an upgrade refuses over 1 MB, and a rollback selects. */
 type SavedLayer = Readonly<Record<string, string>>;
 
 /** Made again when missing, and wrong for another container or image. */
 const GENERATED = /^\/etc\/ld\.so\.cache$|\/__pycache__(\/|$)|\.pid$/;
-/** A failed version may have written a whole database there. Beyond this, an undo takes back only what is known to matter. */
+/** A failed version may have written a whole database there. Beyond this, an undo or a rollback takes only what is known to matter. */
 const LATEST_LIMIT = 16 * WRITABLE_LAYER_LIMIT;
 
 /** How the saved files go into the new container. */
@@ -56,10 +59,42 @@ export async function ownChanges(engine: DockerApi, view: ContainerView): Promis
 }
 
 /** Saves the files in the container's writable layer, such as a key added with `docker cp`. */
-export async function saveLayer(engine: DockerApi, view: ContainerView, dir: string): Promise<void> {
-  const saved = await archivesOf(engine, view, await ownChanges(engine, view));
+export async function saveLayer(
+  engine: DockerApi,
+  view: ContainerView,
+  { dir, backup: { rollback } }: KeptBackup,
+): Promise<void> {
+  const changes = await ownChanges(engine, view);
+  const selects = rollback !== undefined && (await exceedsLimit(engine, view));
+  const earlier = selects && rollback.undoes ? await readLayer(join(dirname(dir), rollback.undoes), NAME) : {};
+  const saved = await archivesOf(engine, view, selects ? essential(changes, await pathsIn(earlier)) : changes);
   // If the container was removed meanwhile, nothing was read, so keep the earlier copy.
   if ((await engine.container(view.Id)) !== null) await writeJson(join(dir, NAME), saved);
+}
+
+async function exceedsLimit(engine: DockerApi, { Id, Name }: ContainerView): Promise<boolean> {
+  const files = await engine
+    .call(`measure the files of ${Name.slice(1)}`, null, (docker) => writtenFiles(docker, Id, LATEST_LIMIT))
+    .catch(nullOnStatus(404));
+  // A file that vanishes while it is measured belongs to a running node, whose layer is saved again after the stop.
+  return files === null || files.reduce((sum, { bytes }) => sum + bytes, 0) > LATEST_LIMIT;
+}
+
+/** Keys, signing state, and the files that the upgrade carried over. */
+function essential(changes: readonly LayerChange[], carried: ReadonlySet<string>): LayerChange[] {
+  const parents = new Set(changes.map(({ Path }) => posix.dirname(Path)));
+  return changes.filter(({ Path }) => isKeyFile(Path) || (carried.has(Path) && !parents.has(Path)));
+}
+
+/** The saved paths, and everything that the directories among them held. */
+async function pathsIn(layer: SavedLayer): Promise<Set<string>> {
+  const { list } = await import('tar'); // loaded on demand, to keep the agent's memory low
+  const paths = new Set<string>();
+  for (const [top, archive] of Object.entries(layer)) {
+    const parser = list({ sync: true, onReadEntry: ({ path }) => paths.add(posix.resolve(top, '..', path)) });
+    parser.end(Buffer.from(archive, 'base64'));
+  }
+  return paths;
 }
 
 /** Saves what the new version's stopped container has written, so that an undo brings back no older state. */
@@ -70,12 +105,11 @@ export async function saveLatestLayer(engine: DockerApi, view: ContainerView, di
   if (Object.keys(saved).length > 0 && into !== view.Id) return;
   const bytes = await new ContainerFiles(engine, view).writtenBytes();
   if (bytes === 0) return;
-  const changes = await ownChanges(engine, view);
-  const parents = new Set(changes.map(({ Path }) => posix.dirname(Path)));
+  const all = await ownChanges(engine, view);
+  const changes = bytes > LATEST_LIMIT ? essential(all, await pathsIn(saved)) : all;
   const counts = ({ Path, Kind }: LayerChange): boolean => {
     if (isKeyFile(Path)) return true;
     if (overwritten.includes(Path)) return false;
-    if (bytes > LATEST_LIMIT) return Path in saved && !parents.has(Path);
     return Kind === CHANGE.added || Object.keys(saved).some((path) => isWithin(Path, path));
   };
   const latest = await archivesOf(engine, view, changes.filter(counts));

@@ -18,7 +18,7 @@ export interface RefusalInput {
   readonly changesRestartPolicy?: boolean;
   /** What the container wrote outside its mounts. */
   readonly written: readonly WrittenFile[];
-  /** Bytes that may be lost from there: by default `WRITABLE_LAYER_LIMIT`; null when the chain's policy allows any. */
+  /** Bytes that may be lost from there: by default `WRITABLE_LAYER_LIMIT`; null allows any. */
   readonly writableLayerLimit?: number | null;
 }
 

@@ -39,12 +39,7 @@ export class ImageStore {
     requireAcceptable(artifact);
     const here = (await this.find(artifact)) ?? (await this.#fromBackups(artifact, options));
     if (here !== null) return here;
-    if (artifact.url === '') {
-      throw new RuntimeError(
-        'artifact_unavailable',
-        `no local image has the digest ${artifact.checksum} and its name is unknown: specify the image of that version`,
-      );
-    }
+    if (artifact.url === '') throw unavailable(artifact);
     const image = requirePinned(artifact.url);
     const { engine, dockerConfig, backoff = DEFAULT_PULL_BACKOFF } = this.#settings;
     const credentials = await credentialsFor(registryOf(image.repository), dockerConfig);
@@ -59,9 +54,11 @@ export class ImageStore {
   }
 
   /** The refusals of `acquire` that need no registry. */
-  async check(artifact: WantedArtifact): Promise<void> {
+  async check(artifact: WantedArtifact, backupDirs: readonly string[]): Promise<void> {
     requireAcceptable(artifact);
-    if (artifact.url === '' || (await this.find(artifact)) !== null) return;
+    if ((await this.find(artifact)) !== null) return;
+    for (const dir of backupDirs) if ((await readableBackup(dir))?.imageChecksum === artifact.checksum) return;
+    if (artifact.url === '') throw unavailable(artifact);
     await credentialsFor(registryOf(requirePinned(artifact.url).repository), this.#settings.dockerConfig);
   }
 
@@ -192,5 +189,12 @@ function unsigned({ url }: WantedArtifact): RuntimeError {
   return new RuntimeError(
     'signature_unsupported',
     `the policy requires a signature for ${url}, but this agent verifies signatures of files only: pin the image by its digest and do not require a signature`,
+  );
+}
+
+function unavailable({ checksum }: WantedArtifact): RuntimeError {
+  return new RuntimeError(
+    'artifact_unavailable',
+    `no local image has the digest ${checksum} and its name is unknown: specify the image of that version`,
   );
 }

@@ -28,12 +28,17 @@ export class Preflight {
     this.#trial = new ImageTrial(parts.engine, parts.name);
   }
 
-  /** Checks that a clone of the container would lose nothing. */
-  async requireReplaceable(container: ContainerView, signal: AbortSignal): Promise<void> {
+  /** Checks that a clone of the container would lose nothing. What a bad release has written never blocks its rollback. */
+  async requireReplaceable(container: ContainerView, signal: AbortSignal, next?: WantedArtifact): Promise<void> {
     const { engine, name } = this.#parts;
     const [oldImage, isDocker] = [await engine.image(container.Image), await engine.isDocker(signal)];
     const refusals = await engine.call(`check whether ${name} can be replaced`, signal, (docker) =>
-      refusalsOnHost(docker, { container, oldImage, isDocker }),
+      refusalsOnHost(docker, {
+        container,
+        oldImage,
+        isDocker,
+        ...(next && isRollback(next) && { writableLayerLimit: null }),
+      }),
     );
     const [first] = refusals;
     if (first === undefined) return;

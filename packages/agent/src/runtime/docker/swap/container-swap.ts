@@ -172,7 +172,7 @@ export class ContainerSwap {
     const hasFiles = await savedLayerHasFiles(kept.dir);
     if (hasFiles === null) await completeBackup(this.#engine, kept, signal);
     else if (hasFiles || (await new ContainerFiles(this.#engine, original).writtenBytes()) > 0)
-      await saveLayer(this.#engine, original, kept.dir);
+      await saveLayer(this.#engine, original, kept);
   }
 
   /** @returns the id of the new container */
