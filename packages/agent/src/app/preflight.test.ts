@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { lstat, readdir, writeFile } from 'node:fs/promises';
+import { copyFile, lstat, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import {
@@ -14,7 +14,7 @@ import {
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checksumOf } from '../host/file-hash.ts';
 import { ProcessHost } from '../testing/process-host.ts';
 import { testArtifact } from '../testing/runtime/test-artifacts.ts';
@@ -95,6 +95,7 @@ it.each<[string, () => Fields]>([
   ],
   ['path_refused', () => ({ configFiles: [{ ...config(), path: join(host.folder, 'node.sh') }] })],
   ['config_drift', () => ({ configFiles: [{ ...config(), lastWrittenChecksum: checksumOf('other') }] })],
+  ['backup_gone', () => ({ configFiles: [{ path: config().path, restoreAttemptId: 'pruned' }] })],
   ['no_link', () => ({ linkPolicy: LinkPolicy.REPLACE })],
   ['download_refused', () => ({ artifact: { ...artifact, url: artifact.url.replace('127.0.0.1', 'localhost') } })],
   [
@@ -130,4 +131,62 @@ it('answers "busy" during an attempt, which goes on undisturbed', async () => {
   expect(await ask(upgradeWith({}))).toMatchObject({ busy: true, refusals: [] });
   await writeFile(proceed, '');
   expect(await host.resultOf(running.attemptId)).toMatchObject({ outcome: Outcome.COMPLETED });
+});
+
+describe('a binary that was replaced under the running node', () => {
+  const path = () => join(host.folder, 'bin', 'node');
+  const offer = (content: Uint8Array) => ({
+    kind: ArtifactKind.FILE,
+    url: host.releases.publish(randomUUID(), content),
+    checksum: checksumOf(content),
+  });
+  async function install(content: Uint8Array, put = rename): Promise<void> {
+    const built = join(host.folder, randomUUID());
+    await writeFile(built, content, { mode: 0o755 });
+    await rm(path());
+    await put(built, path());
+  }
+  /** Expects a refusal before the stop, and follows its advice. */
+  async function refusedThenRepaired({ attemptId }: UpgradePayload): Promise<void> {
+    const { errorCode, errorMessage, steps } = await host.resultOf(attemptId);
+    expect(errorCode).toBe('binary_replaced');
+    expect(steps.map(({ actionName }) => actionName)).not.toContain('stop_node');
+    await rm(path(), { force: true });
+    await copyFile(/\/proc\/\d+\/exe/.exec(errorMessage)?.[0] ?? '', path());
+    expect(await ask(upgradeWith({}))).toMatchObject({ refusals: [] });
+  }
+
+  it.each<[string, (target: Uint8Array) => Promise<void>]>([
+    ['by the target', (target) => install(target)],
+    ['by a third build', async () => install(await testArtifact('runs'))],
+    ['through a symlink', (target) => install(target, symlink)],
+    ['by nothing', () => rm(path())],
+  ])('%s is refused by the plan and by the upgrade', async (_, replace) => {
+    const target = await testArtifact('crashes');
+    await replace(target);
+    const upgrade = upgradeWith({ artifact: offer(target) });
+    expect((await ask(upgrade)).refusals[0]?.code).toBe('binary_replaced');
+    send(upgrade);
+    await refusedThenRepaired(upgrade);
+  });
+
+  it('after the backup is refused at the stop', async () => {
+    const command = ['/bin/sh', '-c', `cp --remove-destination ${host.folder}/bin/.download-node ${path()}`];
+    const hooks = [{ name: 'make', point: HookPoint.BEFORE_STOP, command, timeoutMs: 60_000 }];
+    const upgrade = upgradeWith({ artifact: offer(await testArtifact('crashes')), hooks });
+    send(upgrade);
+    await refusedThenRepaired(upgrade);
+  });
+
+  it.each<[string, Fields]>([
+    ['a fork', { fork: { height: 100n } }],
+    ['a rollback', { undoesAttemptId: 'earlier' }],
+  ])('is only noted for %s', async (_, fields) => {
+    await install(await testArtifact('crashes'));
+    const upgrade = upgradeWith({ artifact: offer(await testArtifact('runs')), ...fields });
+    const { refusals, notes } = await ask(upgrade);
+    expect([refusals, notes.join()]).toEqual([[], expect.stringContaining('no backup can hold')]);
+    send(upgrade);
+    expect(await host.resultOf(upgrade.attemptId)).toMatchObject({ outcome: Outcome.COMPLETED });
+  });
 });

@@ -117,7 +117,7 @@ function driftIncident(suspect: Suspect): NewIncident[] {
       severity: 'warning',
       nodeId,
       dedupeKey: `version_drift:${nodeId}:${binary}:${kind}:${kind === 'file_differs' ? installed : (running ?? installed)}`,
-      summary: `${messageOf(why)} Roll the version out again, or record the change with \`hoodctl node name-version\` if it was intended.`,
+      summary: `${messageOf(why)} ${kind === 'file_differs' ? 'Put the running release back on disk' : 'Roll the version out again'}, or record the change with \`hoodctl node name-version\` if it was intended.`,
       reason: why,
       actor: ACTOR,
       details: { rolled_out_checksum: rolledOut, running_checksum: running, installed_checksum: installed },

@@ -204,6 +204,7 @@ describe.skipIf(!hostsAvailable()).concurrent('a release of several files', () =
     // The symlink is moved by hand, and the JVM goes on running the old jars.
     await host.sh('ln -sfn v2 /opt/tomcat');
     await node.untilComponent(({ drift }) => drift === 'file_differs');
+    expect((await node.upgrade('v2-again', next, fields)).summary).toMatch(/no backup can hold/);
   });
 
   it('a .deb is installed and rolled back as a package, and its scripts start nothing', async () => {
@@ -259,6 +260,9 @@ describe.skipIf(!hostsAvailable()).concurrent('a release of several files', () =
     await host.writeFile('/var/tmp/2.deb', await deb('2', v2, full('two')));
     await host.sh('dpkg --force-confold -i /var/tmp/2.deb');
     await node.untilComponent((seen) => seen.drift !== null && seen.running_checksum !== seen.installed_checksum);
+    expect((await node.upgrade('v3', await deb('3', await partsNode(3), full('two')))).summary).toMatch(
+      /no backup can hold/,
+    );
   });
 
   it('a .deb with scripts needs the permission of the host, and a plain one does not', async () => {

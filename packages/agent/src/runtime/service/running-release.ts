@@ -117,6 +117,11 @@ function outdated(checksum: string): string {
   return checksumOf(`outdated ${checksum}`);
 }
 
+/** The paths of the code that a process has mapped, and that has been removed or replaced since. */
+export function deletedMappings(pid: number): string[] {
+  return mappedFiles(pid).flatMap((path) => (path.endsWith(DELETED) ? path.slice(0, -DELETED.length) : []));
+}
+
 function mappedFiles(pid: number): string[] {
   const maps = unlessGone(() => readFileSync(`/proc/${pid}/maps`, 'utf8')) ?? '';
   return [...new Set([...maps.matchAll(/^\S+ ..x. \S+ \S+ \S+ +(\/.*)$/gm)].map(([, path = '']) => path))];

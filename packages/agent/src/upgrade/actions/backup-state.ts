@@ -1,8 +1,10 @@
+import { applies } from '@hoodcloud/domain/guards/guard-table';
 import { type ConfigPreview, MAX_COMPARED_BYTES, previewOf } from '../../config-edits/config-preview.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { type ActionParams, configPathsOf, type Findings, type UpgradeAction } from '../executor/action.ts';
 import { type Drift, findDrifts, refuseDrifts, reportDrift } from './config-drift.ts';
 import { plannedEdit, requireHaltKey } from './edited-configs.ts';
+import { checkRunsInstalled } from './replaced-binary.ts';
 
 /** Backs up the binary and configs, after checking that no local edits would be lost. */
 export const backupState: UpgradeAction = {
@@ -10,13 +12,15 @@ export const backupState: UpgradeAction = {
   timeoutMs: ({ budgets }) => budgets.backupMs,
   isAlreadyDone: ({ runtime, backupDir }) => runtime.isBackedUp(backupDir),
   check: async (params) => {
+    const notes = await checkRunsInstalled(params);
     const findings = await checkConfigs(params);
+    await refuseLostBackup(params);
     await params.runtime.checkBackup?.(params.backupDir, configPathsOf(params));
-    return findings;
+    return { ...findings, notes: [...notes, ...(findings.notes ?? [])] };
   },
   execute: async (params) => {
     await checkBeforeBackup(params);
-    await params.runtime.backupState(params.backupDir, configPathsOf(params), params.signal);
+    await params.runtime.backupState(params.backupDir, configPathsOf(params), params.signal, params.artifact);
   },
   // The backup is kept for the operator to investigate (spec "Action Primitives").
   compensate: async () => undefined,
@@ -24,6 +28,7 @@ export const backupState: UpgradeAction = {
 
 /** Runs the checks that precede a backup. @throws AgentError such as `config_drift` or `backup_gone` */
 export async function checkBeforeBackup(params: ActionParams): Promise<void> {
+  if (applies('running_release', params.purpose)) await checkRunsInstalled(params);
   await reportDrift(params);
   await checkEdits(params);
   await refuseLostBackup(params);
