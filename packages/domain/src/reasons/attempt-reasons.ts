@@ -7,6 +7,7 @@ export const ATTEMPT_REASONS = {
     sentence: 'The node was already stopped, so it was upgraded and left stopped, without a health check.',
   },
   upgrade_rolled_back: { severity: 'warning', sentence: 'The upgrade failed and was rolled back: {error}' },
+  rolled_back_on_host: { severity: 'warning', sentence: 'An operator rolled the upgrade back on the host.' },
   upgrade_untouched: {
     severity: 'warning',
     sentence: 'The upgrade failed before the node was changed: {error}',

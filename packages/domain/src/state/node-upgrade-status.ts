@@ -15,13 +15,14 @@ export type NodeUpgradeStatus = (typeof NODE_UPGRADE_STATUSES)[number];
 /**
  * The edges of the specification's diagram, plus a rollback attempt, its success, and a retry of a rolled-back node. An
  * attempt whose agent is unreachable can be suspended as `skipped`. It leaves that status when it resumes, as a retry
- * does. A failed rollback that the agent finishes later turns `failed` into `rolled_back`.
+ * does. A failed rollback that the agent finishes later turns `failed` into `rolled_back`, and a rollback on the host
+ * does that to `succeeded`.
  */
 export const NODE_UPGRADE_TRANSITIONS: TransitionTable<NodeUpgradeStatus> = {
   pending: ['in_progress', 'skipped'],
   in_progress: ['validating', 'failed', 'rolled_back', 'skipped'],
   validating: ['succeeded', 'failed', 'rolled_back', 'skipped'],
-  succeeded: ['in_progress'],
+  succeeded: ['in_progress', 'rolled_back'],
   failed: ['in_progress', 'rolled_back'],
   rolled_back: ['in_progress'],
   skipped: ['in_progress'],

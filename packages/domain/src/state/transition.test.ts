@@ -71,6 +71,8 @@ const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; f
       'validating skipped',
       // a failed rollback that the agent finishes later
       'failed rolled_back',
+      // a rollback on the host
+      'succeeded rolled_back',
     ],
     final: [],
   },

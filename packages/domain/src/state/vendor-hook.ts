@@ -98,6 +98,7 @@ const UNDONE_AT: readonly (readonly [ranAt: HookPoint, undoneAt: HookPoint])[] =
   ['after_health', 'before_stop'],
   ['after_install', 'before_install'],
   ['before_stop', 'after_install'],
+  ['before_install', 'after_install'], // the rollback of a rollback migrates again
 ];
 
 /**
@@ -122,6 +123,8 @@ export function rollbackHooks(hooks: readonly VendorHook[], capabilities: readon
 function undoOf({ acceptedExitCodes, ...hook }: VendorHook, at: HookPoint): VendorHook[] {
   if (hook.undo === null) return [];
   const redo =
-    at === 'before_install' ? { undo: hook.command, ...(acceptedExitCodes && { acceptedExitCodes }) } : { undo: null };
+    at === 'before_install' || hook.at === 'before_install'
+      ? { undo: hook.command, ...(acceptedExitCodes && { acceptedExitCodes }) }
+      : { undo: null };
   return [{ ...hook, ...redo, at, command: hook.undo, repeatable: true, drains: false }];
 }

@@ -61,6 +61,6 @@ const edgesOf = (machine: string, table: Readonly<Record<string, readonly string
 /** Every edge that both tables have, as `Coverage.edge` names them. */
 const ALL_EDGES: readonly string[] = [
   ...edgesOf('rollout', ROLLOUT_TRANSITIONS),
-  // A rollback that the agent finishes late is recorded outside the rollout's decisions.
-  ...edgesOf('node', NODE_UPGRADE_TRANSITIONS).filter((edge) => edge !== 'node: failed -> rolled_back'),
+  // A rollback that the agent finishes late, or that is run on the host, is recorded outside the rollout's decisions.
+  ...edgesOf('node', NODE_UPGRADE_TRANSITIONS).filter((edge) => !/(failed|succeeded) -> rolled_back/.test(edge)),
 ];

@@ -7,6 +7,7 @@ import {
   type CommandResult,
   CommandSchema,
   CommandType,
+  HookPoint,
   Operation,
   Outcome,
   UpgradePayloadSchema,
@@ -87,9 +88,13 @@ function command(id: string, operation = Operation.UPGRADE, content: string | nu
   });
 }
 
-async function upgraded(id: string): Promise<void> {
+async function upgraded(id: string, hooks: object[] = []): Promise<void> {
   const { handler } = await life();
-  await handler.handle(command(id));
+  const sent = command(id);
+  await handler.handle({
+    ...sent,
+    upgrade: create(UpgradePayloadSchema, { ...sent.upgrade, $typeName: undefined, hooks }),
+  });
   expect(results.at(-1)?.outcome).toBe(Outcome.COMPLETED);
   await backupsOnDisk();
   host.downloads.clear(); // from here on there is no network
@@ -210,6 +215,49 @@ describe('a manual rollback', () => {
   });
 });
 
+describe('the hooks of a manual rollback', () => {
+  const hook = (name: string, point = HookPoint.AFTER_INSTALL) => ({
+    name,
+    point,
+    command: ['{binary}', name, 'up'],
+    undo: ['{binary}', name, 'down'],
+    timeoutMs: 5_000,
+  });
+  const ran = () => host.journal.flatMap((line) => (line.startsWith('hook ') && line.match(/\w+ (?:up|down)/)) || []);
+  const steps = async (id: string | null) => (await (await life()).hand.preview('node', id)).steps.join('\n');
+
+  it('undo those that ran, in reverse and as the preview says', async () => {
+    const unconfirmed = hook('announce', HookPoint.AFTER_HEALTH);
+    await upgraded('v2', [
+      hook('export', HookPoint.BEFORE_STOP),
+      hook('db'),
+      { ...hook('prune'), undo: [] },
+      unconfirmed,
+    ]);
+    expect(await steps(null)).toMatch(/stop .*db down.*restore node.*export down.*start .*changes of the hook prune/s);
+    expect(await rollBack()).toMatchObject({ outcome: Outcome.COMPLETED });
+    expect(ran().slice(3)).toEqual(['db down', 'export down']);
+  });
+
+  it('migrate again when the rollback is itself rolled back', async () => {
+    await upgraded('v2', [hook('db')]);
+    const { attemptId } = await rollBack();
+    await backupsOnDisk();
+    await rollBack(attemptId);
+    await rollBack('attempt-v2');
+    expect(ran()).toEqual(['db up', 'db down', 'db up', 'db down']);
+  });
+
+  it('undo several upgrades one at a time, and say what a single jump leaves', async () => {
+    await upgraded('v2', [hook('two')]);
+    await upgraded('v3', [hook('three')]);
+    expect(await steps('attempt-v2')).toMatch(/three down.*changes of the hook two/s);
+    await rollBack();
+    await rollBack('attempt-v2');
+    expect(ran()).toEqual(['two up', 'three up', 'three down', 'two down']);
+  });
+});
+
 describe('an attempt that a dead agent left open', () => {
   it('is undone, and the command of the control plane is answered with it', async () => {
     await killedAt('before:start_node', ({ handler }) => handler.handle(command('v2')));
@@ -262,6 +310,23 @@ describe('the control plane, when it is back', () => {
     expect(results.at(-1)).toMatchObject({ outcome: Outcome.ROLLED_BACK, runningChecksum: V1 });
     expect(results.at(-1)?.errorMessage).toContain('an operator rolled it back on the host');
     expect(host.journal.filter((line) => line.startsWith('start'))).toHaveLength(starts);
+  });
+
+  it('learns which attempt was undone, and its own rollback of that attempt touches nothing', async () => {
+    await upgraded('v2');
+    const local = await rollBack();
+    const before = [...host.journal];
+    const back = command('v1', Operation.UPGRADE, null);
+    const { configFiles } = create(UpgradePayloadSchema, {
+      configFiles: [{ path: CONFIG, restoreAttemptId: 'attempt-v2' }],
+    });
+    const { handler } = await life();
+    await handler.handle({ ...back, upgrade: { ...back.upgrade, configFiles, undoesAttemptId: 'attempt-v2' } });
+    expect(host.journal).toEqual(before);
+    expect(results.at(-1)).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: V1 });
+    await handler.handle(command('v1', Operation.CONFIRM, null));
+    expect(results.at(-1)).toMatchObject({ outcome: Outcome.COMPLETED });
+    expect(local.locallyUndoneAttemptId).toBe('attempt-v2');
   });
 
   it('gets no drift report for a config that the rollback restored', async () => {

@@ -5,7 +5,7 @@ import type { Component } from '../../upgrade/executor/action.ts';
 import type { ExecutionProgress } from '../../upgrade/executor/executor.ts';
 import type { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import type { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
-import { planRollback, type RollbackPlan } from './rollback-plan.ts';
+import { type GoBack, planRollback, type RollbackPlan } from './rollback-plan.ts';
 import { describeRollback, type RollbackPreview } from './rollback-preview.ts';
 import { checkpointPolicySince, rollbackOrder } from './rollback-request.ts';
 
@@ -65,7 +65,7 @@ export class LocalRollback {
       if (plan.kind === 'go_back') {
         const checkpoint = checkpointPolicySince(await this.#records(component), plan.record);
         const data = checkpoint && { checkpoint, restoreData: agreed.restoreData ?? DataRestore.UNSPECIFIED };
-        const order = rollbackOrder(component, plan.record, plan.configs, this.#options.now(), data);
+        const order = rollbackOrder(component, plan, this.#options.now(), data);
         return this.#listening(order.request.attemptId, onProgress, () => operations.perform(order));
       }
       if (agreed.restoreData === DataRestore.NEVER) plan.record.progress.keepsData = true;
@@ -91,7 +91,10 @@ export class LocalRollback {
 
   async #plan(component: Component, wanted: string | null): Promise<RollbackPlan> {
     const plan = planRollback(await this.#records(component), wanted, (id) => this.#options.handler.isUnderWay(id));
-    if (plan.kind === 'go_back') await requireBackups(component, plan);
+    if (plan.kind !== 'go_back') return plan;
+    await requireBackups(component, plan);
+    // An undo that agent.yaml no longer allows would fail only after the stop.
+    for (const { drains, command } of plan.hooks) if (!drains) component.runtime.hooks.check(command);
     return plan;
   }
 
@@ -101,10 +104,7 @@ export class LocalRollback {
 }
 
 /** Checks that the backups exist before the operator is asked to confirm. */
-async function requireBackups(
-  component: Component,
-  { record, configs }: Extract<RollbackPlan, { kind: 'go_back' }>,
-): Promise<void> {
+async function requireBackups(component: Component, { record, configs }: GoBack): Promise<void> {
   for (const attemptId of new Set([record.attemptId, ...configs.map((config) => config.attemptId)])) {
     const dir = backupDirOf(component, attemptId);
     if (await component.runtime.isBackedUp(dir)) continue;

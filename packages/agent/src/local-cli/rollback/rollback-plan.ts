@@ -1,6 +1,7 @@
 import { AgentError } from '../../errors/agent-error.ts';
 import { type AttemptRecord, payloadOf, undoneLocally } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
+import { type UndoHooks, undoHooks } from './undo-hooks.ts';
 
 /**
  * What `hoodcloud-agent rollback` does to a component.
@@ -8,9 +9,13 @@ import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
  * - `take_back`: an attempt was abandoned while open, or its undo failed. It is undone from its record.
  * - `go_back`: the attempt completed. A new attempt restores its backup.
  */
-export type RollbackPlan =
-  | { readonly kind: 'finish' | 'take_back'; readonly record: AttemptRecord }
-  | { readonly kind: 'go_back'; readonly record: AttemptRecord; readonly configs: readonly ConfigToPutBack[] };
+export type RollbackPlan = { readonly kind: 'finish' | 'take_back'; readonly record: AttemptRecord } | GoBack;
+
+export interface GoBack extends UndoHooks {
+  readonly kind: 'go_back';
+  readonly record: AttemptRecord;
+  readonly configs: readonly ConfigToPutBack[];
+}
 
 /** A config, and the attempt whose backup has its earlier content. */
 export interface ConfigToPutBack {
@@ -37,7 +42,7 @@ export function planRollback(
     const why = `nothing was installed before attempt ${record.attemptId}, so there is nothing to roll back to`;
     throw new AgentError('nothing_to_roll_back', why);
   }
-  return { kind: 'go_back', record, configs: configsBefore(records, record) };
+  return { kind: 'go_back', record, configs: configsBefore(records, record), ...undoHooks(records, record) };
 }
 
 function planUnsettled(record: AttemptRecord, isUnderWay: (attemptId: string) => boolean): RollbackPlan {

@@ -1,11 +1,11 @@
-import { HookPoint } from '@hoodcloud/contracts/wire/agent-v1';
+import type { HookPoint } from '@hoodcloud/domain/state/vendor-hook';
 import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import type { Component } from '../../upgrade/executor/action.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
-import { checkpointPolicySince, drainHooksOf } from './rollback-request.ts';
+import { checkpointPolicySince } from './rollback-request.ts';
 
 /** What a rollback would do, shown to the operator for confirmation. */
 export interface RollbackPreview {
@@ -46,9 +46,13 @@ export async function describeRollback(
   const target = plan.kind === 'finish' ? payloadOf(record).artifact?.checksum : record.before.installedChecksum;
   const configs = configPaths(plan);
   const willRun = plan.kind === 'go_back' ? isMeantToRun(status) : record.before.wantedRunning;
-  const hooks = plan.kind === 'go_back' ? drainHooksOf(record) : [];
-  const hooksAt = (at: HookPoint): string[] =>
-    hooks.filter(({ point }) => point === at).map(({ name }) => `run the drain hook ${name}`);
+  const { hooks = [], lasting = [] } = plan.kind === 'go_back' ? plan : {};
+  const hooksAt = (point: HookPoint): string[] =>
+    hooks
+      .filter(({ at }) => at === point)
+      .map(({ name, drains, command }) =>
+        drains ? `run the drain hook ${name}` : `undo the hook ${name}: ${command.join(' ')}`,
+      );
   const service = component.runtime.serviceName();
   const checkpoint = await component.checkpoints?.find(
     plan.kind === 'finish' ? (record.undoes ?? '') : record.attemptId,
@@ -68,12 +72,18 @@ export async function describeRollback(
     downgrade_damages_data: Boolean(checkpointPolicySince(records, record)?.damageStatedBy),
     steps: [
       ...(plan.kind === 'go_back' ? ['back up the current files, so that the rollback can be undone'] : []),
-      ...hooksAt(HookPoint.BEFORE_STOP),
+      ...hooksAt('before_stop'),
       `stop ${service} and wait for it to exit; it is never killed`,
+      ...hooksAt('before_install'),
       `restore ${component.binaryName} as it was before the attempt`,
       ...configs.map((path) => `restore ${path}, or remove it if it did not exist`),
+      ...hooksAt('after_install'),
       willRun ? `start ${service} and check that it stays up` : `leave ${service} stopped, as it was before`,
-      ...(willRun ? hooksAt(HookPoint.AFTER_HEALTH) : []),
+      ...(willRun ? hooksAt('after_health') : []),
+      ...lasting.map(
+        ({ name, undo }) =>
+          `keep the changes of the hook ${name}: ${undo === null ? 'it has no undo' : 'to undo them, roll back one upgrade at a time'}`,
+      ),
     ],
   };
 }

@@ -3,16 +3,15 @@ import { create, toJson } from '@bufbuild/protobuf';
 import {
   ArtifactKind,
   type CheckpointPolicy,
-  type Hook,
   Operation,
   type UpgradePayload,
   UpgradePayloadSchema,
 } from '@hoodcloud/contracts/wire/agent-v1';
-import { isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
+import { wireHooks } from '@hoodcloud/contracts/wire/wire-hooks';
 import type { Component } from '../../upgrade/executor/action.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
-import { type AttemptCommand, readPayload, recordedRequest } from '../../upgrade/record/upgrade-request.ts';
-import type { ConfigToPutBack } from './rollback-plan.ts';
+import { type AttemptCommand, readPayload } from '../../upgrade/record/upgrade-request.ts';
+import type { GoBack } from './rollback-plan.ts';
 
 /** A manual rollback never expires: after any interruption, the agent resumes it at its next start. */
 const NEVER = Date.UTC(9999, 0);
@@ -23,8 +22,7 @@ const NEVER = Date.UTC(9999, 0);
  */
 export function rollbackOrder(
   component: Component,
-  undone: AttemptRecord,
-  configs: readonly ConfigToPutBack[],
+  { record: undone, configs, hooks }: GoBack,
   now: number,
   data: Partial<Pick<UpgradePayload, 'checkpoint' | 'restoreData'>> = {},
 ): AttemptCommand {
@@ -42,7 +40,7 @@ export function rollbackOrder(
       checksum: undone.before.installedChecksum ?? '',
     },
     configFiles: configs.map(({ path, attemptId }) => ({ path, restoreAttemptId: attemptId })),
-    hooks: drainHooksOf(undone),
+    hooks: wireHooks(hooks),
     undoesAttemptId: undone.attemptId,
     ...data,
     ...(budgets && { budgets }),
@@ -55,15 +53,6 @@ export function rollbackOrder(
     component,
     undoes: undone.attemptId,
   };
-}
-
-/** The only hooks of a local rollback. They may be repeated, because no interruption must reverse it. */
-export function drainHooksOf(undone: AttemptRecord): Hook[] {
-  const { hooks } = recordedRequest(undone);
-  const names = hooks.filter((hook) => isDrainHook(hook, hooks)).map(({ name }) => name);
-  return payloadOf(undone)
-    .hooks.filter(({ name }) => names.includes(name))
-    .map((hook) => ({ ...hook, drains: true, inRollback: true, repeatable: true }));
 }
 
 /** The strictest policy of the upgrades that going back to before `undone` reverts. */

@@ -6,7 +6,7 @@ import type { UpgradeAction } from '../executor/action.ts';
 import type { StepEntry } from '../executor/attempt-progress.ts';
 import type { Execution } from '../executor/executor.ts';
 import { withinBudget } from '../executor/time-limit.ts';
-import { type AttemptRecord, payloadOf } from '../record/attempt-record.ts';
+import { type AttemptRecord, payloadOf, undoneLocally } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
 
 /**
@@ -92,10 +92,15 @@ export function inRollback(
 /** After an earlier rollback or undo, the old version has run on the data, and the binary that an undo needs is gone. */
 async function wasUndone(record: AttemptRecord, store: AttemptStore): Promise<boolean> {
   const upgrade = payloadOf(record).undoesAttemptId;
-  if (upgrade === '') return false;
-  return (await store.list()).some((other) =>
+  // A local rollback is planned from these records, and has only the hooks that are still in effect.
+  if (upgrade === '' || record.undoes !== undefined) return false;
+  const records = await store.list();
+  return records.some((other) =>
     other.attemptId === upgrade
       ? other.outcome === 'rolled_back'
-      : other.outcome === 'completed' && payloadOf(other).undoesAttemptId === upgrade,
+      : other.outcome === 'completed' &&
+        payloadOf(other).undoesAttemptId === upgrade &&
+        other.progress.steps.length > 0 &&
+        !undoneLocally(records, other.attemptId),
   );
 }

@@ -54,6 +54,7 @@ export async function resultOf(
       errorMessage: errorMessage ?? '',
     })),
     logTail: record.logTail,
+    locallyUndoneAttemptId: record.undoes ?? '',
     configDrifts: (record.configDrifts ?? []).map((drift) => ({ ...drift, diff: [...drift.diff] })),
     configChecksums: await checksumsOf(runtime, configPaths),
     downtimeMs: await downtimeMs(record, status, now),

@@ -6,6 +6,7 @@ import { batched } from '../../db/batched.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { takeTurns } from '../../db/take-turns.ts';
 import type { Logger } from '../../feature/feature.ts';
+import { noteLocalRollback } from '../../rollouts/attempt/local-rollbacks.ts';
 import { noteUnsolicitedResult } from '../../rollouts/store/staging-state.ts';
 import { BadMessageError } from '../sessions/gateway-error.ts';
 
@@ -32,7 +33,11 @@ export async function recordResult(db: Database, nodeId: string, result: Command
   if (!outcome) throw new BadMessageError(`result of command ${result.commandId} has no outcome`);
   return db.transaction().execute(async (tx) => {
     const command = await lockCommands(tx, [result.commandId]).where('node_id', '=', nodeId).executeTakeFirst();
-    if (!command) return (await noteUnsolicitedResult(tx, nodeId, result)) ? 'applied' : 'unknown';
+    if (!command) {
+      const isNoted =
+        (await noteUnsolicitedResult(tx, nodeId, result)) || (await noteLocalRollback(tx, nodeId, result));
+      return isNoted ? 'applied' : 'unknown';
+    }
     if (!answers(result, command)) {
       throw new BadMessageError(
         `result of command ${command.id} (attempt ${result.attemptId}) does not match the command, which is ` +

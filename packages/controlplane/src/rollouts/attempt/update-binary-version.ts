@@ -96,7 +96,7 @@ async function reportOverwritten(tx: Db, ref: AttemptRef, drifts: readonly Confi
   }
 }
 
-function versionOf(rollout: RolloutRow, { row, result }: Answered): RolledOutVersion {
+export function versionOf(rollout: RolloutRow, { row, result }: Pick<Answered, 'row' | 'result'>): RolledOutVersion {
   const wanted = wantedVersion(rollout, row);
   return {
     node_id: row.node_id,
