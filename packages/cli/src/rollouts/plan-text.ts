@@ -2,7 +2,7 @@ import {
   artifactText,
   checksumsText,
   configText,
-  hostFindingText,
+  hostCheckLines,
   planFacts,
   upgradeText,
 } from '@hoodcloud/contracts/http/plan-text';
@@ -60,12 +60,9 @@ function configDiff(view: ConfigDiffView): string {
 }
 
 function hosts({ host_checks: checks }: RolloutPlanView): string {
-  if (checks === undefined) return '';
-  return [
-    ...checks.refusals.map((refusal) => `✗ Would refuse: ${hostFindingText(refusal, Infinity)}\n`),
-    ...checks.unchecked.map((unchecked) => `Not checked: ${hostFindingText(unchecked)}\n`),
-    ...checks.notes.map((note) => `Host note: ${hostFindingText(note)}\n`),
-  ].join('');
+  return hostCheckLines(checks)
+    .map((line) => `${line}\n`)
+    .join('');
 }
 
 function remarks({ warnings }: RolloutPlanView): string {

@@ -1,3 +1,4 @@
+import { hostCheckLines } from '@hoodcloud/contracts/http/plan-text';
 import type { RollbackPlanView, RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
 import { dataRiskLines, endangersData, rollbackFacts } from '@hoodcloud/contracts/http/rollback-text';
 import { oneLineIn } from '@hoodcloud/domain/text/printable';
@@ -27,7 +28,7 @@ export function rollbackTerms({ acknowledgeStateRisk, keepData }: RollbackFlags)
 
 /**
  * Shows a rollback's plan, and asks a person to accept a risk to the data. Only a dry run has the plan as its result.
- * @throws CliError when the answer is not yes
+ * @throws CliError when the answer is not yes, and in a dry run that a host would refuse
  */
 export async function reviewRollback(io: CommandIo, path: string, flags: RollbackFlags): Promise<RollbackRequest> {
   const terms = rollbackTerms(flags);
@@ -40,6 +41,8 @@ export async function reviewRollback(io: CommandIo, path: string, flags: Rollbac
   if (plan === null) return terms;
   if (flags.dryRun) io.answer(plan, renderRollbackPlan);
   else io.remark(io.localTimes(renderRollbackPlan(oneLineIn(plan))));
+  if (flags.dryRun && plan.components.some(({ host_checks }) => host_checks?.refusals.length))
+    throw new CliError('Not every host would accept the rollback. Nothing was changed.');
   if (flags.dryRun || flags.acknowledgeStateRisk || !plan.needs_acknowledgement || !canAsk(io)) return terms;
   if (await confirm(io, 'Accept this risk to the chain data and roll back?'))
     return { ...terms, acknowledge_state_risk: true };
@@ -55,6 +58,7 @@ function renderRollbackPlan({ components }: RollbackPlanView): string {
           plan.nodes.filter((node) => !endangersData(node)),
           Infinity,
         ),
+        ...hostCheckLines(plan.host_checks),
         ...plan.warnings.map((warning) => `Note: ${warning}`),
       ];
       return `${[renderPairs(rollbackFacts(plan)), ...lines].join('\n')}\n`;

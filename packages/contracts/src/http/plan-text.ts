@@ -112,7 +112,7 @@ export function checksumsText({ current_checksum: now, planned_checksum: planned
 }
 
 /** How many hosts passed, would refuse and were not checked, e.g. `8 passed, 2 would refuse`. */
-function hostChecksText({ passed, refusals, unchecked }: HostChecksView): string {
+export function hostChecksText({ passed, refusals, unchecked }: HostChecksView): string {
   const [refusing, unknown] = [countNodes(refusals), countNodes(unchecked)];
   const counts = [`${passed} passed`];
   if (refusing > 0) counts.push(`${refusing} would refuse`);
@@ -133,6 +133,16 @@ export function hostFindingText(
     finding.nodes.map(({ node_name }) => node_name),
     mostNames,
   )}: ${finding.message}${code}`;
+}
+
+/** A line for each refusal, each reason why hosts were not checked, and each note. */
+export function hostCheckLines(checks: HostChecksView | undefined): string[] {
+  if (checks === undefined) return [];
+  return [
+    ...checks.refusals.map((refusal) => `✗ Would refuse: ${hostFindingText(refusal, Infinity)}`),
+    ...checks.unchecked.map((unchecked) => `Not checked: ${hostFindingText(unchecked)}`),
+    ...checks.notes.map((note) => `Host note: ${hostFindingText(note)}`),
+  ];
 }
 
 function countNodes(findings: HostChecksView['notes']): number {

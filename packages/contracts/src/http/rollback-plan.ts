@@ -1,6 +1,7 @@
 import { DATA_RISKS } from '@hoodcloud/domain/release/rollback-risk';
 import { z } from 'zod';
 import { dryRunQuerySchema, uuidSchema } from '../common/fields.ts';
+import { hostChecksSchema } from './host-checks.ts';
 import { planHookSchema } from './rollout-plan.ts';
 import { controlRequestSchema } from './rollout-requests.ts';
 
@@ -43,6 +44,7 @@ const componentRollbackSchema = z.object({
     .string()
     .nullable()
     .describe('How to recover a node if the rollback is not enough; null if unknown.'),
+  host_checks: hostChecksSchema.optional().describe('Whether the hosts would accept the rollback.'),
   warnings: z.array(z.string()).describe('Messages about nodes that are left out, and about other risks.'),
 });
 export type ComponentRollbackView = z.infer<typeof componentRollbackSchema>;

@@ -1,4 +1,4 @@
-import { hooksText, namesText } from './plan-text.ts';
+import { hooksText, hostChecksText, namesText } from './plan-text.ts';
 import type { ComponentRollbackView } from './rollback-plan.ts';
 
 /** The labelled lines that head a rollback's plan. */
@@ -10,6 +10,7 @@ export function rollbackFacts(plan: ComponentRollbackView): (readonly [label: st
     ['Rollback', `${plan.binary_name} ${plan.from_version} → ${versions}`],
     ['Order', `${most === 1 ? '1 node' : `${most} nodes`} at a time. Pauses at the first failure.`],
     ['Hooks', hooksText(plan) ?? 'none'],
+    ...(plan.host_checks ? [['Hosts', hostChecksText(plan.host_checks)] as const] : []),
     ...(plan.recovery_plan === null ? [] : [['Recovery plan', plan.recovery_plan.trim()] as const]),
   ];
 }

@@ -6,17 +6,18 @@ import { parseConfigChanges } from '../config-rendering/stored-config-change.ts'
 import type { Db } from '../db/database.ts';
 import { claimantOf, loadClaim } from '../rollouts/claim/claim-chain.ts';
 import { isCovered, loadRollbackNodes, type RollbackNode } from '../rollouts/control/rollback-nodes.ts';
+import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
-import type { ChainFiles } from '../rollouts/snapshot/chain-facts.ts';
 import { ownerOf } from '../rollouts/store/chain-owner.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
+import { checkRollback } from './hosts/check-rollback.ts';
 import { hookView } from './rollout-plan.ts';
 
 /** What the rollback of a rollout or a group would do; changes nothing. */
 export async function planRollback(
   db: Db,
-  chains: ChainFiles,
+  sources: RolloutSources,
   of: { readonly id: string } | { readonly group_id: string },
   keepData = false,
 ): Promise<RollbackPlanView> {
@@ -29,9 +30,10 @@ export async function planRollback(
   const plan: RollbackPlanView = { needs_acknowledgement: false, components: [] };
   // A host's components go back in the order of their upgrade.
   for (const rollout of rollouts[0]?.leader_id ? rollouts.toReversed() : rollouts) {
-    const nodes = await loadRollbackNodes(db, chains, rollout, keepData);
+    const nodes = await loadRollbackNodes(db, sources.targets.chains, rollout, keepData);
     plan.needs_acknowledgement ||= nodes.some((node) => isCovered(node) && node.needsAcknowledgement);
-    plan.components.push(await componentView(db, rollout, nodes));
+    const host_checks = await checkRollback(db, sources, rollout, nodes.filter(isCovered));
+    plan.components.push({ ...(await componentView(db, rollout, nodes)), host_checks });
   }
   return plan;
 }

@@ -107,7 +107,7 @@ export function groupRoutes(api: FastifyInstance, parts: GroupRouteParts): void 
     response: { 200: rollbackPlanSchema },
     handler: async ({ params, query }) => {
       await requireGroup(db, params.id);
-      return planRollback(db, sources.targets.chains, { group_id: params.id }, query.keep_data);
+      return planRollback(db, sources, { group_id: params.id }, query.keep_data);
     },
   });
   const answers = { params: idParamsSchema, ...conditionalMutationSchema, response: { 200: rolloutGroupDetailSchema } };

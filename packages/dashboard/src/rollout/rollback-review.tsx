@@ -1,3 +1,4 @@
+import { hostCheckLines } from '@hoodcloud/contracts/http/plan-text';
 import type { ComponentRollbackView, RollbackPlanView, RollbackRequest } from '@hoodcloud/contracts/http/rollback-plan';
 import { dataRiskLines, endangersData, rollbackFacts } from '@hoodcloud/contracts/http/rollback-text';
 import { Alert, Checkbox, Stack, Text } from '@mantine/core';
@@ -83,7 +84,12 @@ function ComponentPlan({ plan }: { readonly plan: ComponentRollbackView }): Reac
           {risks.map(line)}
         </Alert>
       )}
-      {[...others.slice(0, MOST_LINES), ...more, ...plan.warnings].map(line)}
+      {[
+        ...hostCheckLines(plan.host_checks).slice(0, MOST_LINES),
+        ...others.slice(0, MOST_LINES),
+        ...more,
+        ...plan.warnings,
+      ].map(line)}
     </Stack>
   );
 }

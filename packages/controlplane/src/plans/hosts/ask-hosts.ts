@@ -12,8 +12,7 @@ import {
 } from '../../commands/preflight-store.ts';
 import type { Db } from '../../db/database.ts';
 import type { PreparedRollout, RolloutSources } from '../../rollouts/create/prepare-rollout.ts';
-import { type PlannedNode, targetSpecOf } from '../../rollouts/create/survey-fleet.ts';
-import { selectTargets } from '../../rollouts/targets/target-groups.ts';
+import type { PlannedNode } from '../../rollouts/create/survey-fleet.ts';
 import { preflightCommands } from './preflight-commands.ts';
 
 /** How long a plan waits for the slowest host. */
@@ -41,11 +40,24 @@ export async function askHosts(
 ): Promise<Map<string, HostAnswer>> {
   const forAll = whyAskNobody(prepared, mayCreate);
   if (forAll !== null) return new Map(nodes.map(({ id }) => [id, forAll]));
-  const unasked = await unreachableNodes(db, prepared, nodes);
+  return askReachable(db, sources, nodes, (asked) => preflightCommands(db, sources.targets, prepared, asked));
+}
+
+/**
+ * Sends each host that can answer its command, and waits for the answers. Call it outside a transaction.
+ * @returns an answer for each of the nodes, by id
+ */
+export async function askReachable(
+  db: Db,
+  sources: RolloutSources,
+  nodes: readonly Pick<PlannedNode, 'id' | 'online'>[],
+  commandsFor: (asked: { preflightId: string; nodeIds: readonly string[] }) => Promise<PreflightCommand[]>,
+): Promise<Map<string, HostAnswer>> {
+  const unasked = await unreachableNodes(db, nodes);
   const asked = nodes.filter(({ id }) => !unasked.has(id)).map(({ id }) => id);
   if (asked.length === 0) return unasked;
   const preflightId = randomUUID();
-  const commands = await preflightCommands(db, sources.targets, prepared, { preflightId, nodeIds: asked });
+  const commands = await commandsFor({ preflightId, nodeIds: asked });
   const results = await collect(db, preflightId, commands, sources.plans.hostWaitMs ?? HOST_WAIT_MS);
   return new Map<string, HostAnswer>([...unasked, ...asked.map((id) => [id, answerOf(results.get(id))] as const)]);
 }
@@ -61,10 +73,11 @@ function whyAskNobody({ draft, violations }: PreparedRollout, mayCreate: boolean
 /** The nodes that cannot be asked, with the reason. */
 async function unreachableNodes(
   db: Db,
-  { draft }: PreparedRollout,
-  nodes: readonly PlannedNode[],
+  nodes: readonly Pick<PlannedNode, 'id' | 'online'>[],
 ): Promise<Map<string, UncheckedReason>> {
-  const rows = await selectTargets(db, targetSpecOf(draft, ''))
+  const rows = await db
+    .selectFrom('nodes as n')
+    .where('n.id', '=', sql<string>`any(${nodes.map(({ id }) => id)}::uuid[])`)
     .select(['n.id', sql<boolean>`'preflight' = any(n.agent_capabilities)`.as('is_able')])
     .where(sql<boolean>`exists (select from agent_sessions s where s.node_id = n.id and s.ended_at is null)`)
     .execute();

@@ -1,8 +1,9 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import type { RollbackPlanView } from '@hoodcloud/contracts/http/rollback-plan';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
-import { Outcome, type Preflight, type PreflightResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { DataRestore, Outcome, type Preflight, type PreflightResultSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
-import { checksumOf } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createApiKey } from '../../auth/api-keys.ts';
 import type { Gateway } from '../../gateway/gateway.ts';
@@ -215,4 +216,29 @@ describe("a host's config diff", () => {
     ]);
     expect(JSON.stringify(view)).not.toContain(hex);
   });
+});
+
+it("a rollback's plan asks each host about the command that it would get", async () => {
+  const { db } = api.database;
+  const [a, b] = [await host('a'), await host('b'), await host('unrecorded'), await host('old', { capabilities: [] })];
+  await fleet.joinedNode({ name: 'gone' });
+  const id = await insertRollout(db, { status: 'completed' });
+  for (const node of await db.selectFrom('nodes').selectAll().where('state', '<>', 'terminated').execute()) {
+    const previous_checksum = node.name === 'unrecorded' ? null : checksumOf('0');
+    await insertRolloutNode(db, id, node.id, { status: 'succeeded', attempt_count: 1, previous_checksum });
+  }
+  const refusals = [{ code: 'backup_gone', message: 'the backup is missing' }];
+  const [{ body }, question] = await Promise.all([
+    api.call<RollbackPlanView>('GET', `/rollouts/${id}/rollback-plan?keep_data=true`),
+    answer(a, { refusals }),
+    answer(b),
+  ]);
+  expect(question.upgrade).toMatchObject({ artifact: { checksum: checksumOf('0') }, restoreData: DataRestore.NEVER });
+  const checks = body.components[0]?.host_checks;
+  expect(checks?.passed).toBe(1);
+  expect(checks?.refusals.map(({ code, nodes }) => `${nodes[0]?.node_name} ${code}`).sort()).toEqual([
+    'a backup_gone',
+    'unrecorded no_previous_version',
+  ]);
+  expect(checks?.unchecked.map(({ reason }) => reason).sort()).toEqual(['agent_outdated', 'offline']);
 });
