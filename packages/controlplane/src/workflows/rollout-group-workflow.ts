@@ -9,10 +9,10 @@ import {
   startChild,
   uuid4,
   WorkflowIdReusePolicy,
-  workflowInfo,
 } from '@temporalio/workflow';
 import { ProfileDatabaseStep } from './activity-profiles.ts';
 import type { ComponentStart, GroupActivities, GroupControlSignal, SignalledGroupControl } from './activity-types.ts';
+import { isHistoryLong } from './history-limit.ts';
 import { rolloutSearchAttributes } from './search-attributes.ts';
 import { onNewBuild } from './versioning-behavior.ts';
 import { rolloutWorkflowId } from './workflow-ids.ts';
@@ -20,8 +20,6 @@ import type { RolloutGroupInput, RolloutInput, SignalMark } from './workflow-inp
 
 /** Spec "RolloutGroupWorkflow". */
 const CONTROL_SIGNALS: readonly GroupControlSignal[] = ['pause', 'resume', 'cancel', 'rollback', 'skip'];
-/** A waiting gate polls every few seconds, so continue as new well before Temporal's history limit. */
-const MAX_HISTORY_EVENTS = 2_000;
 
 const { UpdateGroupProgress } = proxyLocalActivities<GroupActivities>(ProfileDatabaseStep);
 
@@ -55,7 +53,7 @@ export async function RolloutGroupWorkflow(input: RolloutGroupInput): Promise<st
         if (!woken) return answer.status;
         break;
       case 'wait':
-        if (workflowInfo().historyLength > MAX_HISTORY_EVENTS) return await goOn();
+        if (isHistoryLong()) return await goOn();
         if (answer.forMs === null) await condition(() => woken);
         else await condition(() => woken, Math.max(answer.forMs, 1));
         break;

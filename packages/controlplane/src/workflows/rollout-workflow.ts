@@ -11,10 +11,10 @@ import {
   startChild,
   uuid4,
   WorkflowIdReusePolicy,
-  workflowInfo,
 } from '@temporalio/workflow';
 import { ProfileDatabaseStep, ProfileEveryRow } from './activity-profiles.ts';
 import type { ControlSignal, NodeOffer, RolloutActivities, RolloutAnswer, SignalledControl } from './activity-types.ts';
+import { isHistoryLong } from './history-limit.ts';
 import { incurable } from './incurable-error.ts';
 import { nodeSearchAttributes } from './search-attributes.ts';
 import { onNewBuild } from './versioning-behavior.ts';
@@ -22,8 +22,6 @@ import { nodeWorkflowId } from './workflow-ids.ts';
 import type { RolloutInput, SignalMark } from './workflow-input.ts';
 
 const CONTROL_SIGNALS: readonly ControlSignal[] = ['pause', 'resume', 'cancel', 'force', 'approve_canary'];
-/** Even an idle run is woken once a minute, so continue as new well before Temporal's history limit. */
-const MAX_HISTORY_EVENTS = 2_000;
 
 const steps = proxyLocalActivities<RolloutActivities>(ProfileDatabaseStep);
 const { ResolveRolloutTargets, FinalizeRollout } = proxyActivities<RolloutActivities>(ProfileEveryRow);
@@ -56,7 +54,7 @@ export async function RolloutWorkflow(input: RolloutInput): Promise<string> {
         break;
       }
       case 'wait':
-        if (workflowInfo().historyLength > MAX_HISTORY_EVENTS) return continueWith(rolloutId, inbox.byHand);
+        if (isHistoryLong()) return continueWith(rolloutId, inbox.byHand);
         await wait(inbox, answer);
         break;
     }

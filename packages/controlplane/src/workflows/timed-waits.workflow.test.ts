@@ -51,3 +51,19 @@ it('evaluates a large rollout as soon as its wait is over, and gathers wake-ups 
   expect(gathered).toBeLessThanOrEqual(HOUR_S);
   await handle.terminate();
 });
+
+it('keeps the history of a long wait short, so that a slow worker can replay it within one workflow task', async () => {
+  const { handle } = await waiting(...Array(60).fill({ kind: 'wait', forMs: null }));
+  let hasEnded = false;
+  const ended = handle.result().finally(() => {
+    hasEnded = true;
+  });
+  await until('the end', () =>
+    handle.signal('wake').then(
+      () => hasEnded,
+      () => hasEnded,
+    ),
+  );
+  expect(await ended).toBe('completed');
+  expect((await handle.describe()).runId).not.toBe(handle.firstExecutionRunId);
+});
