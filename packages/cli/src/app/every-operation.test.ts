@@ -170,7 +170,9 @@ function answer({ method, path }: SentRequest): { status?: number; body: unknown
   if (/logs$/.test(bare)) return { body: { node_name: 'a', lines: [], items: [] } };
   if (method === 'GET' && /(nodes|incidents|rollouts|groups|channels|deliveries|api-keys|grants|tokens)$/.test(bare))
     return { body: { items: [ITEM], next_cursor: null } };
-  return { body: { ...ITEM, problems: [], ...rolloutView({ status: 'canceled', direction: 'rollback' }) } };
+  return {
+    body: { ...ITEM, problems: [], components: [], ...rolloutView({ status: 'canceled', direction: 'rollback' }) },
+  };
 }
 
 it.each(operations)('hoodctl has a command for $operationId', async ({ operationId, method, path }) => {

@@ -305,6 +305,7 @@ export const WAITING_REASONS = {
   validation_skipped: { from: 'end', next: 'Check the health of the node yourself.' },
   upgrade_rolled_back: { from: 'end', next: READ_LOG },
   upgrade_untouched: { from: 'end', next: READ_LOG },
+  rolled_back_on_host: { from: 'end', next: 'To upgrade the node again, retry it.' },
   upgrade_refused: { from: 'end', next: 'Fix the cause of the refusal, then retry the node.' },
   health_failed: { from: 'end', next: READ_LOG },
   failed_rollback: { from: 'end', next: 'Go to the host and follow the incident (hoodctl incident list).' },
