@@ -333,6 +333,7 @@ function restoringSteps(attempt: Attempt, undoneId: string): [UpgradeAction, Upg
   const verify: UpgradeAction = {
     ...always,
     name: 'verify_checkpoint',
+    check: (params) => willRestore(attempt, undoneId, params).then(() => ({})),
     execute: async (params) => void (await willRestore(attempt, undoneId, params)),
     compensate: async () => undefined, // it only reads
   };

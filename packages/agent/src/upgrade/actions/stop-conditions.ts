@@ -5,6 +5,7 @@ import { HostError } from '../../host/host-error.ts';
 import { requireRestartable, stopService } from '../../lifecycle/stop-service.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { withinBudget } from '../executor/time-limit.ts';
+import { requireStillInstalled } from './replaced-binary.ts';
 import { knownArtifact } from './wanted-checksum.ts';
 
 /** How long a running node waits for dpkg's lock. Most automatic updates end sooner. */
@@ -16,9 +17,12 @@ export async function requireStopConditions(params: ActionParams): Promise<void>
   if (await isStopUnderWay(params)) return;
   await withinBudget('stop_node', budgets.verifyMs, async () => {
     await Promise.all([
-      purpose === 'fork' && runtime.requireOnlyInstance ? runtime.requireOnlyInstance() : runtime.requireReady(),
+      purpose === 'fork' && runtime.requireOnlyInstance
+        ? runtime.requireOnlyInstance()
+        : runtime.requireReady(params.artifact),
       requireMigrationSpace(params),
       requireRestartable(params.service, params.ifDown, budgets.stableMs),
+      requireStillInstalled(params),
     ]);
   });
 }
