@@ -226,7 +226,7 @@ export const MUTANTS = [
   },
   {
     name: 'health-regression-ignored',
-    guarantee: 'A node that was healthy before its upgrade and is degraded after it fails the health check.',
+    guarantee: 'A node that was healthy before its upgrade and is degraded after it does not pass the health check.',
     file: `${DOMAIN}/health/health-criteria.ts`,
     find: 'baseline?.healthy === true',
     replace: 'false',
@@ -239,6 +239,14 @@ export const MUTANTS = [
     find: 'const heightGrowing = stillMs <=',
     replace: 'const heightGrowing = false && stillMs <=',
     test: `${DOMAIN}/health/baseline-verdict.test.ts`,
+  },
+  {
+    name: 'undo-stops-one-way-node',
+    guarantee: 'A health check leaves a running node alone when its old version cannot run.',
+    file: `${DOMAIN}/health/undo-rule.ts`,
+    find: "cannotRun: 'page'",
+    replace: "cannotRun: 'undo'",
+    test: `${DOMAIN}/health/undo-rule.test.ts`,
   },
   {
     name: 'timeout-stops-migration',

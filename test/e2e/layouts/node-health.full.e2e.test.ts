@@ -10,14 +10,19 @@ describe.skipIf(!hostsAvailable()).concurrent('the health check on real hosts', 
   });
   afterAll(() => lab?.dispose());
 
-  it('rolls back a release that runs but has no peers, and does not stop the next node', async () => {
+  it('rolls back a release that runs but gets no peers and no blocks, and does not stop the next node', async () => {
     const chain = lab.chain('gate', tinyChain(['gated'], { healthy_expression: 'metrics.peers >= 1.0' }));
     const nodes = await Promise.all(
       ['gate1', 'gate2'].map(async (name) => {
         const host = await lab.hosts.up(name);
         const node = await startTinyService(lab, host, { name: 'gated' });
         const peers = (): number => (node.starts().at(-1) === 'v1.1 runs' ? 0 : 8);
-        const metrics_url = lab.pages.serve(() => `tiny_height ${node.height()}\npeers ${peers()}\n`);
+        let last = 0;
+        const height = (): number => {
+          if (peers() > 0) last = node.height();
+          return last;
+        };
+        const metrics_url = lab.pages.serve(() => `tiny_height ${height()}\npeers ${peers()}\n`);
         await lab.join(host, chain, { components: [{ ...node.component, metrics_url }] });
         return node;
       }),

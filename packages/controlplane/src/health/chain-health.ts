@@ -3,7 +3,7 @@ import type { ChainProfile, ComponentHealthRules } from '@hoodcloud/contracts/fi
 /** The `health` section of a chain profile, its duties, and the metrics that report voting power. */
 export type ChainHealth = ChainProfile['health'] & {
   readonly duties?: ChainProfile['duties'];
-  readonly binaries?: readonly Pick<ChainProfile['binaries'][number], 'name' | 'health'>[];
+  readonly binaries?: readonly Pick<ChainProfile['binaries'][number], 'name' | 'health' | 'extends'>[];
   readonly quorum?: ChainProfile['quorum'];
 };
 

@@ -9,10 +9,9 @@ import { completeActivity, wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { OpenValidation } from './open-validations.ts';
 
 const ACTOR = 'system:health-validation';
-const WHAT_TO_DO =
-  'The node keeps running and the check continues. Read its log, then wait, accept it (force), roll it back (rollback) or leave it as it is (cancel).';
 
-const STALLED = 'has neither passed nor failed its health check';
+type Stall = Extract<HealthVerdict, { kind: 'stalled' }>;
+type Trouble = Omit<Stall, 'kind'>;
 
 /** A stall that turns critical gets an incident of its own, so that it pages someone. */
 function incidentKey({ attemptId }: OpenValidation, isCritical: boolean): string {
@@ -23,6 +22,10 @@ function isAboutSigning(reasons: readonly Reason[]): boolean {
   return reasons.some(({ code }) =>
     ['stopped_signing', 'keys_changed', 'keys_added', 'waiting_for_signature'].includes(code),
   );
+}
+
+function mustPage({ reasons, evidence }: Trouble): boolean {
+  return evidence === 'worse' || isAboutSigning(reasons);
 }
 
 /**
@@ -48,12 +51,12 @@ export async function endValidation(
       await openStalled(
         tx,
         validation,
-        reasons,
+        { reasons },
         'failed its health check',
         'A rollback does not remove keys: check them now.',
       );
     } else if (verdict.kind === 'failed' && showsLife(input) && !isAboutSigning(reasons)) {
-      await openStalled(tx, validation, reasons, 'runs the new version but did not pass its health check in time');
+      await openStalled(tx, validation, { reasons }, 'runs the new version but did not pass its health check in time');
     }
     if (verdict.kind === 'healthy' && validation.stalledAt !== null) {
       for (const isCritical of [false, true]) {
@@ -69,24 +72,41 @@ export async function endValidation(
 }
 
 /** Opens an incident, once, and wakes the rollout so that it pauses. */
-export async function markStalled(db: Database, validation: OpenValidation, reasons: readonly Reason[]): Promise<void> {
+export async function markStalled(db: Database, validation: OpenValidation, stall: Stall): Promise<void> {
   await db.transaction().execute(async (tx) => {
-    if (!(await noteStalled(tx, validation.id, reasons))) return;
-    await openStalled(tx, validation, reasons, STALLED, WHAT_TO_DO);
+    if (!(await noteStalled(tx, validation.id, stall.reasons))) return;
+    await askOperator(tx, validation, stall);
     await wakeRollout(tx, validation.rolloutId);
   });
 }
 
 /** A check that stalled while its chain stood still may later show that the validator does not sign. */
-export async function escalateStall(
-  db: Database,
-  validation: OpenValidation,
-  reasons: readonly Reason[],
-): Promise<void> {
-  if (!isAboutSigning(reasons)) return;
+export async function escalateStall(db: Database, validation: OpenValidation, stall: Stall): Promise<void> {
+  if (!mustPage(stall)) return;
   const key = incidentKey(validation, true);
   if (await db.selectFrom('incidents').select('id').where('dedupe_key', '=', key).executeTakeFirst()) return;
-  await db.transaction().execute((tx) => openStalled(tx, validation, reasons, STALLED, WHAT_TO_DO));
+  await db.transaction().execute((tx) => askOperator(tx, validation, stall));
+}
+
+function askOperator(tx: Db, validation: OpenValidation, stall: Stall): Promise<void> {
+  const accept = `accept it (hoodctl rollout force ${validation.rolloutId} ${validation.nodeName})`;
+  const [what, choices] =
+    stall.evidence === 'worse'
+      ? [
+          'is worse after its upgrade, and was not rolled back because the old version cannot run',
+          `${accept}, or cancel the rollout and roll out a fix`,
+        ]
+      : [
+          'has neither passed nor failed its health check',
+          `wait, ${accept}, roll it back (rollback) or leave it as it is (cancel)`,
+        ];
+  return openStalled(
+    tx,
+    validation,
+    stall,
+    what,
+    `The node was not stopped, and the check continues. Read its log, then ${choices}.`,
+  );
 }
 
 /** Whether the wait has elapsed and the process is still running: stuck, not crashed (spec "upgrade_stalled"). */
@@ -102,17 +122,18 @@ function showsLife({ readings, commandEndedAt, sessionId, policy, now }: HealthI
 async function openStalled(
   tx: Db,
   validation: OpenValidation,
-  reasons: readonly Reason[],
+  trouble: Trouble,
   what: string,
   whatToDo = '',
 ): Promise<void> {
+  const { reasons } = trouble;
   const why = reasons.map(messageOf).join(' ');
   await openIncident(tx, {
     category: 'upgrade_stalled',
-    severity: isAboutSigning(reasons) ? 'critical' : 'warning',
+    severity: mustPage(trouble) ? 'critical' : 'warning',
     nodeId: validation.nodeId,
     rolloutId: validation.rolloutId,
-    dedupeKey: incidentKey(validation, isAboutSigning(reasons)),
+    dedupeKey: incidentKey(validation, mustPage(trouble)),
     summary: `${validation.nodeName} ${what}. ${why} ${whatToDo}`.trim(),
     reason: reasons[0] ?? reason('health_failed', { error: why }),
     actor: ACTOR,

@@ -148,16 +148,16 @@ it('raises upgrade_stalled when the wait is over and the node is running but has
   await validator.run(fixture.at(31));
   const incidents = await incidentsOf(node.nodeId);
   expect(incidents).toMatchObject([{ category: 'upgrade_stalled', severity: 'warning' }]);
-  expect(incidents[0]?.summary).toMatch(/did not pass its health check in time\. Its health is unknown/);
+  expect(incidents[0]?.summary).toMatch(/has neither passed nor failed its health check\. Its health is unknown/);
 });
 
-it('waits for a heartbeat past the time, then fails with the reason', async () => {
+it('waits for a heartbeat past the time, then asks a person', async () => {
   const { node, id } = await upgradedNode();
   await validator.run(fixture.at(31));
   expect(await fixture.validationRow(id)).toMatchObject({ status: 'open', codes: ['no_fresh_heartbeat'] });
   await validator.run(fixture.at(61));
-  expect(await fixture.validationRow(id)).toMatchObject({ status: 'failed', codes: ['no_fresh_heartbeat'] });
-  expect(await incidentsOf(node.nodeId)).toEqual([]);
+  expect(await fixture.validationRow(id)).toMatchObject({ status: 'open', codes: ['no_fresh_heartbeat'] });
+  expect(await incidentsOf(node.nodeId)).toMatchObject([{ category: 'upgrade_stalled' }]);
 });
 
 it('counts no heartbeat that was received before the result, or on an earlier session', async () => {
@@ -212,31 +212,61 @@ it('tolerates one bad reading', async () => {
 });
 
 it.each([
-  ['ok', 'failed', ['health_regressed']],
+  ['ok', 'open', ['health_regressed']],
   ['degraded', 'passed', ['passed_no_worse']],
-])('a node that was %s before its command and is degraded after it has %s', async (before, status, codes) => {
+])(
+  'a node that was %s before its command and is degraded after it has a check that is %s',
+  async (before, status, codes) => {
+    const { node, id } = await upgradedNode();
+    await fixture.beats(node, -20, -5, () => ({ judged: { application_health: before, height: null } }));
+    await fixture.beats(node, 5, 30, (at) => ({ judged: { application_health: 'degraded', height: at } }));
+    await validator.run(fixture.at(31));
+    expect(await fixture.validationRow(id)).toMatchObject({ status, codes, baseline: { healthy: before === 'ok' } });
+  },
+);
+
+it.each([
+  [100, 'node_starting'],
+  [50, 'startup_timed_out'],
+  [200, 'startup_timed_out'],
+])('a node at height 99 with a halt notice for %i that does not answer after the swap is %s', async (notice, code) => {
   const { node, id } = await upgradedNode();
-  await fixture.beats(node, -20, -5, () => ({ judged: { application_health: before, height: null } }));
-  await fixture.beats(node, 5, 30, () => ({ judged: { application_health: 'degraded' } }));
-  await validator.run(fixture.at(31));
-  expect(await fixture.validationRow(id)).toMatchObject({ status, codes, baseline: { healthy: before === 'ok' } });
+  await fixture.beats(node, -20, -5, () => ({
+    component: { haltNotice: { height: BigInt(notice) } },
+    judged: { height: 99 },
+  }));
+  await fixture.beats(node, 5, 60, () => ({ judged: { application_health: 'unknown', height: null } }));
+  await validator.run(fixture.at(61));
+  expect((await fixture.validationRow(id)).codes).toContain(code);
 });
 
 it.each([
-  [100, 'open'],
-  [50, 'failed'],
-  [200, 'failed'],
+  ['none', '1.17.0', null, 'failed'],
+  ['none', '1.16.9', null, 'open'],
+  ['none', '1.16.9', 3_600, 'failed'],
+  ['none', '1.16.9', 10, 'open'],
+  ['breaking', '1.17.0', null, 'open'],
+  ['breaking', '1.17.0', 3_600, 'failed'],
 ])(
-  'a node at height 99 with a halt notice for %i that does not answer after the swap is %s',
-  async (notice, status) => {
+  'a worse geth 1.17.1 (migration: %s, from %s, checkpoint until second %s) has a check that is %s',
+  async (migration_type, previous_version, expiresAt, status) => {
+    const { db } = fixture;
     const { node, id } = await upgradedNode();
-    await fixture.beats(node, -20, -5, () => ({
-      component: { haltNotice: { height: BigInt(notice) } },
-      judged: { height: 99 },
-    }));
-    await fixture.beats(node, 5, 60, () => ({ judged: { application_health: 'unknown', height: null } }));
-    await validator.run(fixture.at(61));
+    const { rollout_id, rollout_node_id, attempt_id, binary_name } = await fixture.validationRow(id);
+    const release = { migration_type, binary_name, target_version: '1.17.1' };
+    await db.updateTable('rollouts').set(release).where('id', '=', rollout_id).execute();
+    const attempt = { previous_version, attempt_count: 1, requested_attempt: 1 };
+    await db.updateTable('rollout_nodes').set(attempt).where('id', '=', rollout_node_id).execute();
+    const saved = expiresAt ? [{ attempt_id, taken_at: fixture.zero, expires_at: fixture.at(expiresAt) }] : [];
+    await db
+      .updateTable('node_components')
+      .set({ checkpoints: JSON.stringify(saved) })
+      .where('node_id', '=', node.nodeId)
+      .execute();
+    await fixture.beats(node, 5, 30, (at) => ({ judged: { application_health: 'critical', height: at } }));
+    await validatorFor({ ...chainHealth(), binaries: [{ name: binary_name, extends: 'geth' }] }).run(fixture.at(31));
     expect((await fixture.validationRow(id)).status).toBe(status);
+    expect(await incidentsOf(node.nodeId)).toMatchObject([{ severity: status === 'open' ? 'critical' : 'warning' }]);
   },
 );
 

@@ -8,9 +8,10 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { keepReasons } from '../health-checks/check-results.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
-import type { ChainEvaluators } from './chain-evaluators.ts';
+import type { ChainEvaluators, KnownChain } from './chain-evaluators.ts';
 import { endValidation, escalateStall, markStalled } from './end-validation.ts';
 import { maxBlockIntervalMs, READINGS_CHANNEL } from './heartbeat-ingest.ts';
+import { loadOneWayData } from './load-one-way-data.ts';
 import { loadPeerHeights } from './load-witnesses.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
 import { recordBaselines } from './record-baselines.ts';
@@ -52,7 +53,7 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
         const clock = { now: shared.now, maxBlockIntervalMs: maxBlockIntervalMs(chain) };
         if (!peers.has(rolloutId)) peers.set(rolloutId, await loadPeerHeights(db, validation, clock));
         const input = inputOf(validation, chain, { ...shared, peers: peers.get(rolloutId) ?? null });
-        const verdict = await verdictOf(db, validation, evaluate(input, chain !== null));
+        const verdict = await verdictOf(db, validation, await evaluate(db, validation, chain, input));
         if (verdict.kind === 'wait' || verdict.kind === 'stalled') {
           waiting.push({ id: validation.id, reasons: verdict.reasons });
           if (verdict.kind === 'wait' && verdict.until > shared.now)
@@ -75,12 +76,19 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
   };
 }
 
-/** Without a profile only the process is checked, which can fail a node but is not enough to pass it. */
-function evaluate(input: HealthInput, hasProfile: boolean): HealthVerdict {
+async function evaluate(
+  db: Database,
+  validation: OpenValidation,
+  chain: KnownChain | null,
+  input: HealthInput,
+): Promise<HealthVerdict> {
   const verdict = evaluateHealth(input);
-  return verdict.kind === 'healthy' && !hasProfile
-    ? { kind: 'stalled', reasons: [reason('profile_missing')] }
-    : verdict;
+  // Without a profile only the process is checked, which can fail a node but is not enough to pass it.
+  if (verdict.kind === 'healthy' && chain === null) return { kind: 'stalled', reasons: [reason('profile_missing')] };
+  if (verdict.kind !== 'failed') return verdict;
+  // One-way data can only prevent a failure, so the many checks that go well need no query for it.
+  const oneWayData = await loadOneWayData(db, validation, chain, new Date(input.now));
+  return oneWayData ? evaluateHealth({ ...input, policy: { ...input.policy, oneWayData } }) : verdict;
 }
 
 /** A stalled check stays stalled until it passes or fails. Its rollout has paused, and an operator may resolve it. */
@@ -88,10 +96,10 @@ async function verdictOf(db: Database, validation: OpenValidation, verdict: Heal
   if (verdict.kind === 'healthy' || verdict.kind === 'failed') return verdict;
   const { stalledAt } = validation;
   if (stalledAt === null) {
-    if (verdict.kind === 'stalled') await markStalled(db, validation, verdict.reasons);
+    if (verdict.kind === 'stalled') await markStalled(db, validation, verdict);
     return verdict;
   }
-  if (verdict.kind === 'stalled') await escalateStall(db, validation, verdict.reasons);
+  if (verdict.kind === 'stalled') await escalateStall(db, validation, verdict);
   const stalled = { kind: 'stalled', reasons: verdict.reasons } as const;
   return answerToStall(stalled, { ...validation, stalledAt }, await loadControls(db, validation.rolloutId));
 }

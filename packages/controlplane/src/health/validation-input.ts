@@ -36,7 +36,6 @@ function policyOf(validation: OpenValidation, chain: KnownChain | null): HealthP
 
 /**
  * A node crosses a fork when it had halted for one, whatever its rollout says, or when all nodes switch at one height.
- * A failed rollback stops nothing, so its check may time out.
  */
 export function kindOf(validation: OpenValidation): UpgradeKind {
   const { direction, migrationType, activation, startAtHeight, strategy, baseline } = validation;

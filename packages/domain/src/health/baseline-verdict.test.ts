@@ -18,13 +18,13 @@ describe('starting', () => {
   test.each([
     ['none', 61],
     ['compatible', 601],
-  ])('migration_type %s fails at its startup timeout, with the cause', (kind, at) => {
+  ])('migration_type %s stalls at its startup timeout, with the cause', (kind, at) => {
     const checked = check({ after: { startsIn: FOR_EVER }, policy: { kind } });
-    expect([checked.verdict.kind, checked.at]).toEqual(['failed', at]);
+    expect([checked.verdict.kind, checked.stalledAt]).toEqual(['stalled', at]);
     expect(reasonsOf(checked).map(messageOf)).toContain('The probe failed: timed out.');
   });
 
-  test.each(['breaking', 'fork'])('%s asks a person instead, and passes when the migration is over', (kind) => {
+  test.each(['breaking', 'fork'])('%s asks a person, and passes when the migration is over', (kind) => {
     const checked = check({ after: { startsIn: 300 }, policy: { kind, startupTimeoutMs: 100_000 } });
     expect([outcome(checked), checked.stalledAt]).toEqual(['healthy health_passed', 101]);
   });
@@ -45,7 +45,7 @@ describe('starting', () => {
 });
 
 test.each([
-  ['healthy before and not after', { after: { unhealthyFrom: 0 } }, 'failed health_regressed'],
+  ['healthy before and not after', { after: { unhealthyFrom: 0 } }, 'stalled health_regressed'],
   [
     'the same, tolerated',
     { after: { unhealthyFrom: 0 }, policy: { toleratesDegraded: true } },
@@ -68,11 +68,11 @@ test.each([
     { after: {}, chainHaltsAt: -60, chainResumesAt: 400, policy: { kind: 'fork' } },
     'healthy health_passed',
   ],
-  ['a crash loop in a fork', { after: { crashesEvery: 20 }, policy: { kind: 'fork' } }, 'failed crash_loop'],
+  ['a crash loop in a fork', { after: { crashesEvery: 20 }, policy: { kind: 'fork' } }, 'stalled crash_loop'],
   [
     'a breaking upgrade that makes blocks and has regressed',
     { after: { unhealthyFrom: 0 }, policy: { kind: 'breaking' } },
-    'failed health_regressed',
+    'stalled health_regressed',
   ],
   ['a crash every 50 s', { after: { crashesEvery: 50 } }, 'failed crash_loop'],
   ['another component that went down', { after: { reading: { othersDown: ['b'] } } }, 'failed other_component_down'],

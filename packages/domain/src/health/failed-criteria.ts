@@ -16,9 +16,23 @@ function decidingReadings(readings: readonly HealthReading[], { policy }: Health
   return enough < 0 ? [] : readings.slice(Math.min(enough, readings.length - policy.consecutive));
 }
 
+/** The readings since the agent last connected or ended a long silence. Anything may have happened before that. */
+export function sinceContact(readings: readonly HealthReading[], { policy }: HealthInput): readonly HealthReading[] {
+  const lastBefore = readings.findLastIndex((one, index) => {
+    const next = readings[index + 1] ?? one;
+    return next.sessionId !== one.sessionId || next.receivedAt - one.receivedAt > 2 * policy.maxReadingAgeMs;
+  });
+  return readings.slice(lastBefore + 1);
+}
+
+/** An outage of the control plane postpones it: no heartbeat could arrive meanwhile. */
+export function graceEnd(since: number, { policy, silenceCountsFrom = 0 }: HealthInput): number {
+  return Math.max(since + policy.graceMs, silenceCountsFrom);
+}
+
 /** Criteria that failed in each of the last readings. */
 export function persistentFailures(readings: readonly HealthReading[], input: HealthInput): Reason[] {
-  const last = decidingReadings(readings, input);
+  const last = decidingReadings(sinceContact(readings, input), input);
   const [first, ...others] = last.map((reading) => failingCriteria(reading, input));
   const inAll = (first ?? []).filter((name) => others.every((names) => names.includes(name)));
   const latest = last.at(-1);

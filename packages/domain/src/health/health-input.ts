@@ -131,6 +131,11 @@ export interface HealthPolicy {
   /** A node whose `healthy_expression` was true before and is false now passes as degraded. */
   readonly toleratesDegraded: boolean;
   readonly kind: UpgradeKind;
+  /**
+   * Set if an undo would leave an old version on data that it cannot use, for lack of a checkpoint. `sibling`: that is
+   * so for another component, which would be undone together with this one.
+   */
+  readonly oneWayData?: 'own' | 'sibling';
   /** How long a node may take until its first answer; null: the default for its kind of upgrade. */
   readonly startupTimeoutMs: number | null;
   /** How long a node may take to catch up, and a validator to sign again. */
@@ -183,7 +188,7 @@ export interface HealthInput {
   readonly baseline?: Baseline;
   /** Null or omitted when no other node reports a height. */
   readonly peers?: PeerHeights | null;
-  /** Missing heartbeats fail no node before this time, because the control plane was unreachable. */
+  /** Missing heartbeats stall no check before this time, because the control plane was unreachable. */
   readonly silenceCountsFrom?: number;
   readonly chain: ChainFacts;
   readonly policy: HealthPolicy;

@@ -95,9 +95,9 @@ describe('fresh means after', () => {
     expect(reported({ sessionId: null })).toBe('wait no_fresh_heartbeat');
   });
 
-  test('a node that stays silent fails when the grace time is over', () => {
+  test('a node that stays silent stalls when the grace time is over', () => {
     expect(reported({ readings: [], now: DEADLINE - 1 })).toBe('wait no_fresh_heartbeat');
-    expect(reported({ readings: [], now: DEADLINE })).toBe('failed no_fresh_heartbeat');
+    expect(reported({ readings: [], now: DEADLINE })).toBe('stalled no_fresh_heartbeat');
   });
 
   test('a node that still runs the old version does not pass', () => {
@@ -107,7 +107,29 @@ describe('fresh means after', () => {
   test('good readings that have become stale do not pass', () => {
     const readings = minute().slice(0, 5);
     expect(reported({ readings })).toBe('wait heartbeats_stopped');
-    expect(reported({ readings, now: DEADLINE })).toBe('failed heartbeats_stopped');
+    expect(reported({ readings, now: DEADLINE })).toBe('stalled heartbeats_stopped');
+  });
+});
+
+describe('a server that was restored from a backup learns from the host first', () => {
+  const now = START + 3_600_000;
+  const bad = { applicationHealth: 'critical' } as const;
+
+  test.each([
+    ['good', {}],
+    ['bad', bad],
+    ['without a process', { active: false, mainPid: null }],
+  ])('old heartbeats that are %s fail no node', (_, over) => {
+    expect(reported({ readings: minute(() => over), now, silenceCountsFrom: now + 1 })).toBe('wait heartbeats_stopped');
+    expect(reported({ readings: minute(() => over), now })).toBe('stalled heartbeats_stopped');
+  });
+
+  test('nor do they add to the first new one', () => {
+    const after = (...fresh) => reported({ readings: [...minute(() => bad), ...fresh], now });
+    expect(after(good(3_600))).toMatch(/^wait/);
+    expect(after(good(3_600, bad))).toMatch(/^wait/);
+    expect(after(good(3_595), good(3_600))).toBe('healthy');
+    expect(after(good(3_595, bad), good(3_600, bad))).toBe('failed application_critical');
   });
 });
 
@@ -222,9 +244,11 @@ describe('unknown never counts as healthy', () => {
 
   test('where the chain defines an expression', () => {
     expect(reported({ readings: unknown, policy: { checksApplication: true } })).toBe(
-      'failed application_unknown startup_timed_out',
+      'stalled application_unknown startup_timed_out',
     );
-    expect(reported({ readings: unknown, policy: { checksSync: true } })).toBe('failed sync_unknown startup_timed_out');
+    expect(reported({ readings: unknown, policy: { checksSync: true } })).toBe(
+      'stalled sync_unknown startup_timed_out',
+    );
   });
 
   test('a chain without expressions is evaluated by its processes', () => {

@@ -3,21 +3,25 @@ import { renderDuration } from '../time/duration-text.ts';
 import { isoTime } from '../time/iso-time.ts';
 import { growthTimes } from './baseline.ts';
 import { isHalted } from './chain-height.ts';
+import { diagnose } from './diagnose.ts';
 import {
   crashOf,
   currentProcess,
   decisiveFailures,
   doubts,
+  graceEnd,
   lastGoodAt,
   persistentFailures,
   restartsSinceStart,
   silence,
+  sinceContact,
 } from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress } from './height-progress.ts';
 import { passReason } from './pass-reason.ts';
-import { signingProof } from './signing-proof.ts';
+import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
+import { type Evidence, responseTo } from './undo-rule.ts';
 
 export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
 
@@ -26,7 +30,7 @@ export type HealthVerdict =
   | { readonly kind: 'healthy'; readonly reason: Reason; readonly catchingUp: boolean }
   | { readonly kind: 'failed'; readonly reasons: readonly Reason[] }
   /** Past its timeout without passing or failing. An operator must decide, and the check continues meanwhile. */
-  | { readonly kind: 'stalled'; readonly reasons: readonly Reason[] }
+  | { readonly kind: 'stalled'; readonly reasons: readonly Reason[]; readonly evidence?: Evidence }
   | { readonly kind: 'wait'; readonly reasons: readonly Reason[]; readonly until: number };
 
 /** Docker ends `starting` by itself after its retries; this bounds a check whose interval is very long. */
@@ -35,26 +39,43 @@ const RUNTIME_CHECK_MS = 300_000;
 const SIGNATURE_MS = 300_000;
 
 /**
- * Whether an upgraded node is as healthy as it was before (spec "WaitForHealthValidation"). A crash fails it at once.
- * It passes only after one process has lasted a whole health wait, counted from its first response. Unknown is never
- * healthy.
+ * Whether an upgraded node is as healthy as it was before (spec "WaitForHealthValidation"). It passes only after one
+ * process has lasted a whole health wait, counted from its first response. Unknown is never healthy. A failed upgrade
+ * is undone, so symptoms fail it only where `responseTo` allows that.
  */
 export function evaluateHealth(input: HealthInput): HealthVerdict {
   const readings = input.readings
     .filter((reading) => reading.receivedAt > input.commandEndedAt)
     .toSorted((a, b) => a.receivedAt - b.receivedAt);
-  const crash = crashOf(readings, input);
-  if (crash) return { kind: 'failed', reasons: [crash] };
   const life = currentProcess(readings, input);
   const firstAnswer = life.findIndex((reading) => isAnswered(reading, input));
   const answered = firstAnswer < 0 ? [] : life.slice(firstAnswer);
+  const verdict = byCriteria(readings, life, answered, input);
+  if (verdict.kind !== 'failed') return verdict;
+  const symptoms = verdict.reasons;
+  const { evidence, until = 0, reasons = symptoms } = diagnose({ symptoms, readings, answered }, input);
+  const response = responseTo(evidence, input.policy);
+  if (response === 'wait' && input.now < until) return { kind: 'wait', reasons, until };
+  // A rollback that fails stops nothing, while one that stalls would keep other nodes on the bad release.
+  if (response === 'undo' || input.policy.isRollback) return { kind: 'failed', reasons };
+  return { kind: 'stalled', reasons, evidence };
+}
+
+/** The verdict of the criteria alone, whatever caused the symptoms and whatever an undo would do. */
+function byCriteria(
+  readings: readonly HealthReading[],
+  life: readonly HealthReading[],
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): HealthVerdict {
+  const crash = crashOf(readings, input);
+  if (crash) return { kind: 'failed', reasons: [crash] };
   const last = readings.at(-1);
   const starting = answered.length === 0 && last !== undefined && mayBeStarting(last, input);
-  const verdict =
+  return (
     failsAtOnce(life, answered, input) ??
-    (starting ? whileStarting(readings, last, input) : afterStart(readings, answered, input));
-  if (verdict.kind !== 'failed' || mayBeStopped(readings, answered, input)) return verdict;
-  return { kind: 'stalled', reasons: verdict.reasons };
+    (starting ? whileStarting(readings, last, input) : afterStart(readings, answered, input))
+  );
 }
 
 /** Another identity, or a validator that is on its way to jail, does not get the rest of its health wait. */
@@ -69,20 +90,6 @@ function failsAtOnce(
   return proof.kind === 'missed' && proof.isUrgent ? { kind: 'failed', reasons: [proof.reason] } : null;
 }
 
-/**
- * Whether a node that has not crashed may be failed, and so stopped and rolled back. After a fork the old binary can't
- * run. A breaking migration is over only when the node shows new blocks, or answers at all if it has no height.
- */
-function mayBeStopped(
-  readings: readonly HealthReading[],
-  answered: readonly HealthReading[],
-  { policy }: HealthInput,
-): boolean {
-  if (!mayBeMigrating(policy)) return true;
-  if (policy.kind === 'fork') return false;
-  return policy.checksHeight ? growthTimes(readings).length > 0 : answered.length > 0;
-}
-
 function whileStarting(readings: readonly HealthReading[], last: HealthReading, input: HealthInput): HealthVerdict {
   const { now, policy } = input;
   const silent = silence(readings, input);
@@ -91,11 +98,14 @@ function whileStarting(readings: readonly HealthReading[], last: HealthReading, 
   if (now < startedBy) {
     return { kind: 'wait', reasons: [reason('node_starting', { cause }), ...silent], until: startedBy };
   }
-  if (silent.length > 0) return failAt(Math.max(startedBy, graceEnd(last.receivedAt, input)), silent, input);
-  const timedOut = reason('startup_timed_out', { timeout: renderDuration(startedBy - input.commandEndedAt) });
+  const late = [reason('startup_timed_out', { timeout: renderDuration(startedBy - input.commandEndedAt) })];
+  // At a fork the other validators are migrating too.
+  if (input.baseline?.signing?.mustSign && policy.kind !== 'fork') {
+    late.push(reason('waiting_for_signature', { cause: 'it is still starting' }));
+  }
   const persistent = persistentFailures(readings, input);
-  if (persistent.length > 0) return { kind: 'failed', reasons: [...persistent, timedOut] };
-  return failAt(startedBy + policy.graceMs, [...doubts(readings, input), timedOut], input);
+  if (persistent.length > 0) return { kind: 'failed', reasons: [...persistent, ...late] };
+  return failAt(startedBy + policy.graceMs, [...doubts(readings, input), ...late], input);
 }
 
 function afterStart(
@@ -122,20 +132,10 @@ function afterStart(
   if (onlyNotReady && mustGrow(input) && heightProgress(answered, input).kind !== 'growing') {
     return byHeight(answered, last, input);
   }
-  // Clients that depend on this one, such as a validator client, are not healthy before it has caught up.
-  const onlyOthers = open.every(({ code }) => code === 'other_component_unhealthy');
-  const syncingAt = answered.findLast(({ syncStatus }) => syncStatus === 'syncing')?.receivedAt;
-  if (onlyOthers && syncingAt !== undefined && heightProgress(answered, input).kind !== 'stalled') {
-    const until = Math.min(syncingAt + policy.graceMs, input.commandEndedAt + policy.catchUpMs);
-    if (now < until) return { kind: 'wait', reasons: open, until };
-  }
-  // Until a node that may be migrating has made a block, it is given its whole startup timeout.
-  const patient = mayBeMigrating(policy) && policy.checksHeight && growthTimes(readings).length === 0;
-  const startedBy = patient ? startupDeadline(input, last) : 0;
-  const persistent = now < startedBy ? [] : persistentFailures(readings, input);
+  const persistent = persistentFailures(readings, input);
   if (persistent.length > 0) return { kind: 'failed', reasons: persistent };
-  const since = Math.max(windowEnd, lastGoodAt(readings, input));
-  return failAt(Math.max(startedBy, graceEnd(since, input)), open, input);
+  const contactAt = sinceContact(readings, input)[0]?.receivedAt ?? 0;
+  return failAt(graceEnd(Math.max(windowEnd, contactAt, lastGoodAt(readings, input)), input), open, input);
 }
 
 /** At the first answer of the current process; at the end of the command for a node that answered from the start. */
@@ -147,11 +147,6 @@ function waitBeganAt(
   const [first] = answered;
   if (first === undefined) return input.commandEndedAt;
   return first === readings[0] && restartsSinceStart(readings, input) === 0 ? input.commandEndedAt : first.receivedAt;
-}
-
-/** An outage of the control plane postpones it: no heartbeat could arrive meanwhile. */
-function graceEnd(since: number, { policy, silenceCountsFrom = 0 }: HealthInput): number {
-  return Math.max(since + policy.graceMs, silenceCountsFrom);
 }
 
 function failAt(deadline: number, reasons: readonly Reason[], { now }: HealthInput): HealthVerdict {
@@ -199,8 +194,8 @@ function bySigning(
   const proof = standsStill ? null : signingProof(answered, input);
   if (proof?.kind === 'missed') return { kind: 'failed', reasons: [proof.reason] };
   if (proof?.kind === 'pending') {
-    const isSlow = last.syncStatus === 'syncing' || baseline?.signing?.unit === 'epoch';
-    const syncedAt = answered.findLast(({ syncStatus }) => syncStatus === 'syncing') ?? answered[0] ?? last;
+    const isSlow = isCatchingUp(last) || baseline?.signing?.unit === 'epoch';
+    const syncedAt = answered.findLast(isCatchingUp) ?? answered[0] ?? last;
     const until = isSlow ? input.commandEndedAt + policy.catchUpMs : syncedAt.receivedAt + policy.waitMs + SIGNATURE_MS;
     return input.now < until
       ? { kind: 'wait', reasons: [proof.reason], until }

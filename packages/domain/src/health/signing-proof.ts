@@ -33,18 +33,20 @@ export function signingProof(answered: readonly HealthReading[], { baseline }: H
 
   const reports = answered.flatMap(({ signing }) => signing ?? []);
   const caughtUpAt = reports.find(({ currentTurn }) => currentTurn !== null)?.currentTurn ?? now.currentTurn;
-  const ownTurns = ({ signing }: HealthReading): string =>
-    signing ? readTurns(turnsFrom(signing, caughtUpAt + 1)) : '';
-  const turns = ownTurns(last);
+  const turns = readTurns(turnsFrom(now, caughtUpAt + 1));
+  // It may turn out to be behind only after its first answers. What it missed until then is not the release's fault.
+  const atHead = answered.slice(answered.findLastIndex(cannotSignYet) + 1);
+  const dueAfter = atHead.find(({ signing }) => signing?.currentTurn != null)?.signing?.currentTurn ?? now.currentTurn;
+  const ownTurns = ({ signing }: HealthReading): string => (signing ? readTurns(turnsFrom(signing, dueAfter + 1)) : '');
   const { unit } = now;
-  const missed = missedInARow(turns);
+  const missed = missedInARow(ownTurns(last));
   const missingSince = answered[answered.findLastIndex((one) => missedInARow(ownTurns(one)) < MISS_LIMIT[unit]) + 1];
   // Twice the usual limit, because doppelganger protection skips up to three epochs after a start.
   if (missed >= 2 * MISS_LIMIT[unit] && missingSince && last.receivedAt - missingSince.receivedAt >= MISSING_MS) {
     const cause = `it missed the last ${turnCount(missed, unit)}`;
     return { kind: 'missed', reason: reason('stopped_signing', { cause }), isUrgent: unit !== 'check' };
   }
-  if (before.wasSteady && missesMost(turns)) {
+  if (before.wasSteady && missesMost(ownTurns(last))) {
     return { kind: 'missed', reason: reason('stopped_signing', { cause: `it misses most ${unit}s` }), isUrgent: false };
   }
   if (unnamed) return unnamed;
@@ -56,6 +58,17 @@ export function signingProof(answered: readonly HealthReading[], { baseline }: H
   const cost = countMissed(before, reports, now.lastTurn);
   const isTelling = unit !== 'check' && (cost.count > 0 || !cost.atLeast);
   return { kind: 'signed', note: isTelling ? `It signs again, and missed ${missedText(cost)}.` : 'It signs again.' };
+}
+
+/** Agents before 0.4.0 report turns while a beacon node's head is optimistic, which only its sync status shows. */
+function cannotSignYet({ signing, syncStatus }: HealthReading): boolean {
+  if (signing?.unit === 'epoch' && syncStatus === 'syncing') return true;
+  return signing?.currentTurn === null && signing.error === null;
+}
+
+/** Whether the node says that it is syncing, or its agent sees it closing in on the chain. */
+export function isCatchingUp(reading: HealthReading): boolean {
+  return reading.syncStatus === 'syncing' || cannotSignYet(reading);
 }
 
 function pending(cause: string): SigningProof {

@@ -77,6 +77,29 @@ describe('a validator that signed before', () => {
     expect(text(upgrade(after))).toContain('missed 251 blocks');
   });
 
+  test('is not blamed for those before it turned out to be still closing in, nor for not being ready', () => {
+    const [behind, level] = [validator(missing(0), { currentTurn: null }), validator(missing(0, 251))];
+    const readingAt = (at) => ({ ...(at > 5 && at < 500 ? behind : level).readingAt(at), ready: at > 510 });
+    for (const checksReady of [false, true]) {
+      const checked = upgrade({ readingAt }, { policy: { checksReady } });
+      expect([outcome(checked), checked.stalledAt]).toEqual(['healthy health_passed', null]);
+    }
+  });
+
+  test('is undone when it follows the head without peers and misses most blocks', () => {
+    const after = { ...validator((turn) => (turn < 0 || turn % 4 === 0 ? 'S' : 'M')), unhealthyFrom: 0 };
+    expect(upgrade(after).verdict.kind).toBe('failed');
+  });
+
+  test('is said not to sign when it is still loading past its time', () => {
+    expect(outcome(upgrade({ startsIn: 1e9 }, {}, 100))).toMatch(/^stalled .* waiting_for_signature$/);
+  });
+
+  test.each([{ kind: 'fork' }, { oneWayData: 'own' }])('is stopped for a gained key, not a lost one: %o', (policy) => {
+    const withKeys = (count) => upgrade(validator(notDue, { keys: { identity: 'BB', count } }), { policy }, 100);
+    expect([0, 2].map(withKeys).map(outcome)).toEqual(['stalled keys_changed', 'failed keys_added']);
+  });
+
   const timing = fc.record({
     turnSeconds: fc.constantFrom(0.5, 1, 2, 6),
     heartbeatSeconds: fc.integer({ min: 2, max: 10 }),
@@ -108,6 +131,7 @@ describe('an Ethereum validator client', () => {
     validator(markOf, { unit: 'epoch', turnSeconds: 384, keys: { identity: `of-${count}`, count } });
   test.each([
     ['is given the epochs of doppelganger protection', client(missing(0, 4)), 'healthy health_passed'],
+    ['waits while its head is optimistic', { ...client(missing(0, 6)), syncedAt: 2_200 }, 'healthy health_passed'],
     ['fails when it never attests', client(missing(0)), 'failed stopped_signing'],
     ['fails with fewer keys', client(undefined, 7), 'failed keys_changed'],
     ['fails with more keys', client(undefined, 9), 'failed keys_added'],

@@ -52,8 +52,8 @@ export const cometbft: Preset = {
     height_metric: 'comet_height',
     reference: { rpc: 'status', height: 'result.sync_info.latest_block_height' },
   },
-  // `abci_info` waits while the application executes a block.
-  timing: { max_block_interval_seconds: 60, probe_timeout_seconds: 15 },
+  // `abci_info` waits while the application executes a block. RPC opens only once it has loaded its stores.
+  timing: { max_block_interval_seconds: 60, startup_timeout_seconds: 600, probe_timeout_seconds: 15 },
   // Also for a data_dir that is `data` itself. State sync snapshots are large, and only served.
   chain_data: {
     paths: ['data', '*.db', 'cs.wal', 'upgrade-info.json'],

@@ -1,0 +1,104 @@
+import { type Reason, type ReasonCode, reason } from '../reasons/reasons.ts';
+import { growthTimes } from './baseline.ts';
+import { isHalted } from './chain-height.ts';
+import { crashOf, graceEnd, silence } from './failed-criteria.ts';
+import { hasMainProcess } from './health-criteria.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
+import { heightProgress } from './height-progress.ts';
+import { isCatchingUp, signingProof } from './signing-proof.ts';
+import { isAnswered, mayBeMigrating, startupDeadline } from './startup.ts';
+import type { Evidence } from './undo-rule.ts';
+
+export interface Diagnosis {
+  readonly evidence: Evidence;
+  /** How long the node may stay as it is before a person is asked, in epoch milliseconds. Omitted: no longer. */
+  readonly until?: number;
+  /** What to report instead of the symptoms. */
+  readonly reasons?: readonly Reason[];
+}
+
+/** Why a node does not pass, and its readings since the upgrade, oldest first. */
+interface Observation {
+  readonly symptoms: readonly Reason[];
+  readonly readings: readonly HealthReading[];
+  /** Those of the current process, from its first answer on. */
+  readonly answered: readonly HealthReading[];
+}
+
+const WORSE: Diagnosis = { evidence: 'worse' };
+/** What a good release shows while it has no peers, or is too busy for some probes. */
+const SETTLING: readonly ReasonCode[] = ['health_regressed', 'application_unknown', 'sync_unknown', 'probe_failed'];
+/** What may follow from that, or from being behind. */
+const CONSEQUENCES: readonly ReasonCode[] = ['not_ready', 'container_unhealthy', 'other_component_unhealthy'];
+/** What only a halt can excuse. */
+const STANDSTILL: readonly ReasonCode[] = ['sync_stalled', 'stopped_signing'];
+const EXCUSABLE = [...SETTLING, ...CONSEQUENCES, ...STANDSTILL];
+
+function shows({ symptoms }: Observation, ...codes: readonly ReasonCode[]): boolean {
+  return symptoms.some(({ code }) => codes.includes(code));
+}
+
+/** What the symptoms of a node that does not pass say about its new version. */
+export function diagnose(seen: Observation, input: HealthInput): Diagnosis {
+  const { readings } = seen;
+  const last = readings.at(-1);
+  const silent = silence(readings, input);
+  if (last === undefined || silent.length > 0) {
+    return { evidence: 'inconclusive', until: graceEnd(last?.receivedAt ?? 0, input), reasons: silent };
+  }
+  if (shows(seen, 'keys_added')) return { evidence: 'key_gained' };
+  if (crashOf(readings, input)) {
+    return hasMainProcess(last) || input.policy.oneWayData === 'sibling' ? WORSE : { evidence: 'exited' };
+  }
+  if (shows(seen, 'keys_changed', 'network_changed')) return WORSE;
+  // From outside, a start that hangs looks like one that loads a large database.
+  if (shows(seen, 'startup_timed_out')) return { evidence: 'progressing' };
+  const until = shows(seen, 'stopped_signing') ? 0 : startupDeadline(input, last);
+  if (isMigrating(seen, input)) return { evidence: 'progressing', until };
+  const absent = absence(readings, last, input);
+  if (absent) return absent;
+  if (seen.symptoms.some(({ code }) => !EXCUSABLE.includes(code))) return WORSE;
+  return byProgress(seen, last, until, input);
+}
+
+/** A migration is over only when the node shows new blocks, or answers at all if it has no height. */
+function isMigrating({ readings, answered }: Observation, { policy }: HealthInput): boolean {
+  return mayBeMigrating(policy) && (policy.checksHeight ? growthTimes(readings) : answered).length === 0;
+}
+
+/** A node that has just lost its process or stopped answering may be restarting or busy. After the grace time it hangs. */
+function absence(readings: readonly HealthReading[], last: HealthReading, input: HealthInput): Diagnosis | null {
+  const responds = (one: HealthReading): boolean => isAnswered(one, input) || one.height !== null;
+  const present = readings.findLast(hasMainProcess(last) ? responds : hasMainProcess);
+  if (present === last) return null;
+  const until = (present?.receivedAt ?? 0) + input.policy.graceMs;
+  return input.now < until ? { evidence: 'inconclusive', until } : WORSE;
+}
+
+/** The old version made no blocks either, and may be the one that halted the chain. */
+function stoodStillBefore({ baseline, chain, commandEndedAt }: HealthInput): boolean {
+  return baseline?.heightGrowing === false && (baseline.height != null || isHalted(chain, commandEndedAt));
+}
+
+function byProgress(seen: Observation, last: HealthReading, until: number, input: HealthInput): Diagnosis {
+  const { symptoms, answered } = seen;
+  const { policy, now } = input;
+  const hasHeight = policy.checksHeight && last.height !== null;
+  const progress = hasHeight ? heightProgress(answered, input).kind : null;
+  const noBlock = progress === 'growing' ? [] : [reason('waiting_for_block', { height: last.height ?? 'unknown' })];
+  const halted: Diagnosis = { evidence: 'inconclusive', until, reasons: [...symptoms, ...noBlock] };
+  if (stoodStillBefore(input)) return halted;
+  if (shows(seen, ...STANDSTILL)) return WORSE;
+  const proof = signingProof(answered, input);
+  if (proof.kind === 'missed') return { ...WORSE, reasons: [...symptoms, proof.reason] };
+  if (progress === 'chain_halted') return halted;
+  if (progress === null || progress === 'stalled') return WORSE;
+  // What depends on the node, such as a validator client, recovers a little after it has caught up.
+  if (answered.some((one) => isCatchingUp(one) && now < one.receivedAt + policy.graceMs)) {
+    return { evidence: 'progressing', until: input.commandEndedAt + policy.catchUpMs };
+  }
+  if (!shows(seen, ...SETTLING) || progress === 'unexplained') return WORSE;
+  // The height is decided by a later heartbeat.
+  if (progress === 'undecided') return { evidence: 'inconclusive', until: now + policy.maxReadingAgeMs };
+  return { evidence: 'progressing', until };
+}

@@ -1,0 +1,80 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { check } from '../testing/node-behaviour.ts';
+
+const outcome = ({ verdict }) =>
+  [verdict.kind, ...(verdict.reasons ?? [verdict.reason]).map(({ code }) => code)].join(' ');
+const between = (min, max) => fc.integer({ min, max });
+const RUNS = { seed: 7, numRuns: 40 };
+const until = (end, reading) => ({ readingAt: (at) => (at < end ? reading : {}) });
+const NO_PEERS = { applicationHealth: 'degraded' };
+const EXITED = { reading: { active: false, mainPid: null } };
+
+test('no timer undoes a node that loads, finds peers or catches up, and it passes when it is done', () => {
+  const slow = between(70, 400).chain((end) =>
+    fc.constantFrom(
+      { startsIn: end },
+      until(end, NO_PEERS),
+      until(end, { ...NO_PEERS, runtimeHealth: 'unhealthy' }),
+      until(end, { syncStatus: 'syncing', runtimeHealth: 'unhealthy' }),
+    ),
+  );
+  fc.assert(
+    fc.property(slow, between(0, 400), fc.constantFrom(undefined, 'none'), (after, probeFailsAt, others) => {
+      expect(outcome(check({ after: { ...after, probeFailsAt }, others }))).toBe('healthy health_passed');
+    }),
+    RUNS,
+  );
+});
+
+test('a node that follows the head without peers has its startup timeout before a person is asked', () => {
+  const checked = check({ after: { unhealthyFrom: 0 }, policy: { startupTimeoutMs: 300_000 } }, 400);
+  expect([outcome(checked), checked.stalledAt]).toEqual(['stalled health_regressed', 301]);
+});
+
+test('a probe that is too busy to answer for a few heartbeats is no hang', () => {
+  const busy = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null };
+  const after = { readingAt: (at) => (at > 50 && at < 70 ? busy : {}) };
+  expect(outcome(check({ after }))).toBe('healthy health_passed');
+});
+
+describe('a fix stays installed without peers', () => {
+  test.each([
+    ['on a halted chain', { chainHaltsAt: -100 }],
+    ['on the only node that we have there', { chainHaltsAt: -100, others: 'none' }],
+    ['when the chain halts during the check', { chainHaltsAt: 10 }],
+    ['when the chain resumes before it has found one', { chainHaltsAt: -100, chainResumesAt: 100 }],
+  ])('%s', (_, around) => {
+    const after = { unhealthyFrom: 0, stallsAt: 10, probeFailsAt: 200 };
+    expect(check({ ...around, after }, 300).verdict.kind).toBe('stalled');
+  });
+
+  test('but not if it hangs', () => {
+    expect(check({ chainHaltsAt: -100, after: { hangsAt: 20 } }).verdict.kind).toBe('failed');
+  });
+});
+
+describe.each([
+  ['hangs', { hangsAt: 20 }],
+  ['hangs after its check has stalled', { unhealthyFrom: 0, hangsAt: 150 }],
+  ['is stuck while the chain advances', { stallsAt: 20 }],
+  ['has no peers and is stuck while the chain advances', { stallsAt: 20, unhealthyFrom: 0 }],
+  ['keeps restarting', { crashesEvery: 20 }],
+  ['takes another component down', { unhealthyFrom: 0, reading: { othersDown: ['b'] } }],
+])('a release that %s', (_, after) => {
+  test('is undone', () => expect(check({ after }, 200).verdict.kind).toBe('failed'));
+
+  test.each([{ kind: 'fork' }, { oneWayData: 'own' }])('is left running with %o', (policy) => {
+    expect(check({ after, policy }, 300).verdict).toMatchObject({ kind: 'stalled', evidence: 'worse' });
+  });
+});
+
+test('an exit fails a node whose old version cannot run, unless the undo would stop another component for good', () => {
+  expect(outcome(check({ after: EXITED, policy: { kind: 'fork' } }))).toBe('failed no_main_process');
+  expect(outcome(check({ after: EXITED, policy: { oneWayData: 'own' } }))).toBe('failed no_main_process');
+  expect(outcome(check({ after: EXITED, policy: { oneWayData: 'sibling' } }, 100))).toBe('stalled no_main_process');
+});
+
+test('the check of a rollback fails past its time, since that stops nothing and the other nodes are waiting', () => {
+  expect(check({ after: { startsIn: 1e9 }, policy: { isRollback: true } }).verdict.kind).toBe('failed');
+});

@@ -1,0 +1,25 @@
+import type { HealthPolicy } from './health-input.ts';
+
+/** `wait` asks a person once the time is over. `page` asks at once. Both leave the node running. */
+type Response = 'undo' | 'wait' | 'page';
+
+/** An undo is another restart, and the end of the node if its old version cannot run. So it must be able to help. */
+const RESPONSES = {
+  /** It has crashed and is down, so an undo stops nothing. */
+  exited: { canRun: 'undo', cannotRun: 'undo' },
+  /** A second signer costs more than any downtime. */
+  key_gained: { canRun: 'undo', cannotRun: 'undo' },
+  /** It has lost a key, keeps restarting, hangs, or is otherwise clearly worse than before. */
+  worse: { canRun: 'undo', cannotRun: 'page' },
+  /** It is loading, migrating, catching up or finding peers. */
+  progressing: { canRun: 'wait', cannotRun: 'wait' },
+  /** Its chain has the same symptom, or too little of the node has been seen. */
+  inconclusive: { canRun: 'wait', cannotRun: 'wait' },
+} as const satisfies Readonly<Record<string, { canRun: Response; cannotRun: Response }>>;
+
+/** What the symptoms of a node say about its new version. */
+export type Evidence = keyof typeof RESPONSES;
+
+export function responseTo(evidence: Evidence, { kind, oneWayData }: HealthPolicy): Response {
+  return RESPONSES[evidence][kind === 'fork' || oneWayData !== undefined ? 'cannotRun' : 'canRun'];
+}
