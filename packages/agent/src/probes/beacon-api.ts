@@ -49,12 +49,12 @@ export class BeaconApi {
     });
   }
 
+  /** An optimistic head counts: the execution client has yet to verify it, and no validator may attest to it. */
   isSyncing(): Promise<boolean> {
-    return this.ask(
-      '/eth/v1/node/syncing',
-      undefined,
-      (response) => numberAt(bodyOf(response), 'data.is_syncing') !== 0,
-    );
+    return this.ask('/eth/v1/node/syncing', undefined, (response) => {
+      const body = bodyOf(response);
+      return numberAt(body, 'data.is_syncing') !== 0 || numberOf(valueAt(body, 'data.is_optimistic')) === 1;
+    });
   }
 
   /** Those of the indices and public keys that the chain knows. A key whose deposit is pending is not among them. */

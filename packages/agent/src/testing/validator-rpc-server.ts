@@ -22,6 +22,7 @@ export class ValidatorRpcServer {
   /** The key that the node runs with. */
   address: string;
   /** What the validator does at each height from 1 on. The last two are the newest block and the one in progress. */
+  blockTime = TIME;
   marks = 'SS';
   earliest = 1;
   catchingUp = false;
@@ -90,7 +91,7 @@ export class ValidatorRpcServer {
       node_info: { network: 'test-1' },
       sync_info: {
         latest_block_height: `${height}`,
-        latest_block_time: TIME,
+        latest_block_time: this.blockTime,
         earliest_block_height: `${this.earliest}`,
         catching_up: this.catchingUp,
       },

@@ -26,6 +26,7 @@ export class BeaconMock {
   readonly syncCommittees = new Map<number, readonly number[]>();
   /** While it syncs, a beacon node answers questions about duties with 503. */
   syncing = false;
+  optimistic = false;
   /** Whether it lists the proposers of the next epoch. */
   looksAhead = true;
   proposerApiVersion = 'v1';
@@ -83,7 +84,17 @@ export class BeaconMock {
       case 'POST /eth/v1/beacon/states/head/validators':
         return this.#validators((body as { ids?: string[] }).ids ?? []);
       case 'GET /eth/v1/node/syncing':
-        return [200, { data: { head_slot: String(this.slot), sync_distance: '0', is_syncing: this.syncing } }];
+        return [
+          200,
+          {
+            data: {
+              head_slot: String(this.slot),
+              sync_distance: '0',
+              is_syncing: this.syncing,
+              is_optimistic: this.optimistic,
+            },
+          },
+        ];
       case 'POST /eth/v1/validator/liveness/{epoch}':
         return this.#liveness(epoch, body);
       case 'POST /eth/v1/beacon/rewards/attestations/{epoch}':

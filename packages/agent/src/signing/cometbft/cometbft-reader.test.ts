@@ -44,6 +44,17 @@ it('marks every block but the newest, whose commit is not final', async () => {
   });
 });
 
+it('reports no turn in progress while the node misses blocks and gains on its chain', async () => {
+  const read = follow();
+  const behind = (minutes, marks) => {
+    node.blockTime = new Date(Date.now() - minutes * 60_000).toISOString();
+    return read(marks);
+  };
+  expect(await behind(60, 'MMMMM')).toHaveProperty('currentTurn');
+  expect(await behind(50, 'MMMMM')).not.toHaveProperty('currentTurn');
+  expect(await behind(40, 'SSSSS')).toHaveProperty('currentTurn');
+});
+
 it('reports what the chain recorded, however the blocks fall between readings', async () => {
   const blocks = fc.string({ unit: fc.constantFrom(...'SPNM-'), maxLength: 14, size: 'max' });
   await fc.assert(

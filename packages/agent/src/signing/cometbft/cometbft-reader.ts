@@ -1,5 +1,6 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { asRecord, asText, heightOf } from '@hoodcloud/domain/release/import/announcement';
+import { type Approach, approachAfter } from '@hoodcloud/domain/signing/closing-in';
 import { MARKS, TURNS_KEPT } from '@hoodcloud/domain/signing/turns';
 import { describeError } from '../../errors/agent-error.ts';
 import { type CallResult, NodeFailure, SdkNode } from '../../governance/sdk-node.ts';
@@ -33,6 +34,7 @@ interface Validator {
   readonly commits: CommitMarks;
   readonly slashing: SlashingState;
   readonly isLocal: Promise<boolean | null>;
+  approach: Approach | null;
 }
 
 /**
@@ -90,6 +92,8 @@ class CometbftReader implements SigningReader {
     };
     // Its validator set and its application's state are those of the past.
     if (status.catchingUp) return identity;
+    const at = Date.now();
+    validator.approach = approachAfter(validator.approach, { at, height: latest, blockTimeMs: status.blockTimeMs });
     const failed = (error: unknown): SigningReading => ({ error: describeError(error).message });
     const unread = await this.#recordTurns(validator, status, turns).then(() => null, failed);
     const missedAt = turns.turns.lastIndexOf(MARKS.missed);
@@ -98,7 +102,8 @@ class CometbftReader implements SigningReader {
       .read({ ...status, lastMiss })
       // Voting power shows that it is active, so only the number of missable blocks is lost.
       .catch((error): SigningReading => (status.hasPower ? { standing: 'active' } : failed(error)));
-    return { ...identity, currentTurn: latest + 1, ...standing, ...unread };
+    const isClosingIn = at < validator.approach.closingUntil && turns.turns.endsWith(MARKS.missed);
+    return { ...identity, ...(!isClosingIn && { currentTurn: latest + 1 }), ...standing, ...unread };
   }
 
   #validatorOf(process: RunningProcess, { address, network }: Status, turns: TurnLog): Validator {
@@ -117,6 +122,7 @@ class CometbftReader implements SigningReader {
       commits: new CommitMarks(this.#node, address),
       slashing: new SlashingState(this.#node, address),
       isLocal: isLocalKey(address, process.pid, this.#dataDir),
+      approach: null,
     };
     return this.#validator;
   }
