@@ -95,6 +95,12 @@ it('sees a validator client that stops attesting when its beacon node, another c
   expect(marks()).toBe('S?MM');
 });
 
+it('takes a beacon node whose head is optimistic for one that is syncing', async () => {
+  configure('prysm-validator', at('keymanager'), at('beacon'));
+  beacon.optimistic = true;
+  expect(await runTo(11)).toMatchObject({ error: 'the beacon node is syncing' });
+});
+
 it.each([2_000, 0])('reads rewards of %d from a beacon node that does not track liveness', async (reward) => {
   [refused, beacon.reward] = [[/liveness/, 400], reward];
   beacon.attests = (_, epoch) => epoch !== 11;
