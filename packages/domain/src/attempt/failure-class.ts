@@ -107,6 +107,7 @@ const AGENT_ERROR_CLASSES = {
   already_staged: 'infrastructure',
   already_running: 'infrastructure',
   artifact_missing: 'infrastructure',
+  attempt_confirmed: 'infrastructure',
   attempt_under_way: 'infrastructure',
   attempt_undone: 'infrastructure',
   backup_corrupt: 'infrastructure',

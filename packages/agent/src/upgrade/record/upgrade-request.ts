@@ -66,6 +66,8 @@ export interface UpgradeRequest {
   readonly isFork: boolean;
   /** It returns to the release from before an earlier attempt. */
   readonly isRollback: boolean;
+  /** A COMPENSATE applies even if the attempt was confirmed. */
+  readonly undoConfirmed?: boolean;
   /** Null: the chain data is neither saved nor restored. */
   readonly checkpoint: RequestedCheckpoint | null;
   /** How the health check will read the component; null for a rollback. */
@@ -142,6 +144,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     planName: payload.fork?.planName || payload.activation?.planName || null,
     isFork: payload.fork !== undefined || payload.activation !== undefined,
     isRollback: payload.undoesAttemptId !== '',
+    ...(payload.undoConfirmed && { undoConfirmed: true }),
     preset: payload.preset,
     healthProbes: payload.healthProbes ?? null,
   };

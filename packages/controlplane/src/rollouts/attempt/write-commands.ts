@@ -4,8 +4,10 @@ import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { DEFAULT_CHECKPOINT_MS } from '@hoodcloud/domain/plan/checkpoint-policy';
 import { type AgentOperation, attemptId } from '@hoodcloud/domain/state/agent-operation';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
+import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import { confirmationRunsSteps, rollbackHooks, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import { sql } from 'kysely';
+import { findCommands } from '../../commands/attempt-commands.ts';
 import { insertCommands, type QueuedCommand } from '../../commands/command-store.ts';
 import type { Db } from '../../db/database.ts';
 import { PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
@@ -15,6 +17,7 @@ import { checkpointPolicyOf } from '../release/rollout-checkpoints.ts';
 import { storedHooks } from '../release/rollout-hooks.ts';
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../release/upgrade-command.ts';
 import { loadForksOfNodes } from '../snapshot/load-fork-positions.ts';
+import { loadControls } from '../snapshot/load-rollout-snapshot.ts';
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
 
@@ -68,6 +71,7 @@ export async function writeCommands(
   const lastWritten = await lastWrittenChecksums(tx, nodeIds, rollout.binary_name);
   const forks = await loadForksOfNodes(tx, rollout, nodeIds);
   const hooks = await hooksOfRollbacks(tx, rollout, rows);
+  const deliberate = operation === 'COMPENSATE' ? await mayUndoConfirmed(tx, rollout, rows) : [];
   // The payloads of most nodes differ only in the attempt's id, and building one takes longer than storing it.
   const built = new Map<string, Buffer>();
   const commands = rows.map((row) => {
@@ -79,6 +83,7 @@ export async function writeCommands(
       ...(changes?.get(nodeId) ?? { configs: [] }),
       lastWritten: lastWritten.get(nodeId) ?? {},
       rollbackHooks: hooks.get(nodeId) ?? [],
+      undoConfirmed: deliberate.includes(nodeId),
       fork: forks.get(nodeId) ?? null,
     };
     const key = own.configs.length > 0 ? nodeId : JSON.stringify([own, PAYLOAD_COLUMNS.map((column) => row[column])]);
@@ -101,6 +106,17 @@ export async function writeCommands(
     : 0;
   const budgetMs = commandBudgetMs(operation, settings.runtime, storedHooks(rollout)) + checkpointMs;
   return insertCommands(tx, { rolloutId: rollout.id, operation, budgetMs }, commands);
+}
+
+/**
+ * The nodes whose attempt is to be undone even if it was confirmed: an operator has asked for a rollback, or the
+ * confirmation is on record here, as when a later component of the host has failed.
+ */
+async function mayUndoConfirmed(tx: Db, rollout: RolloutRow, rows: readonly CommandRow[]): Promise<string[]> {
+  const { rollback } = effectiveControls(await loadControls(tx, rollout.leader_id ?? rollout.id));
+  if (rollback !== null) return rows.map(({ node_id }) => node_id);
+  const refs = rows.map((row) => ({ rolloutId: rollout.id, nodeId: row.node_id, attempt: row.attempt_count }));
+  return [...(await findCommands(tx, refs, 'CONFIRM')).keys()];
 }
 
 /** By node id, for the rows that are rolled back. */

@@ -210,6 +210,8 @@ interface CommandInput extends CommandSettings {
   readonly rollbackHooks?: readonly VendorHook[];
   /** For a rollback: what it does with the chain data. */
   readonly restoreData?: DataRestore;
+  /** For COMPENSATE. */
+  readonly undoConfirmed?: boolean;
 }
 
 /** Serializes the command payload: artifact references, rendered configs, hooks and timeouts. */
@@ -252,6 +254,7 @@ export function upgradePayload(input: CommandInput): Buffer {
       : { undoesAttemptId: input.undoesAttemptId ?? '', hooks: wireHooks(input.rollbackHooks ?? []) }),
     ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
     ...(checkpoint && { checkpoint: { ...checkpoint, timeoutMs } }),
+    undoConfirmed: input.undoConfirmed ?? false,
     restoreData: input.restoreData ?? DataRestore.UNSPECIFIED,
     prefetch: input.prefetch ?? false,
     ...(input.activation && { activation: input.activation }),

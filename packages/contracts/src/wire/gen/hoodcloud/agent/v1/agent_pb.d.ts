@@ -1904,6 +1904,14 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   restoreData: DataRestore;
 
   /**
+   * For a COMPENSATE: also undo an attempt that was confirmed. Without it the agent refuses that, because a control
+   * plane that was restored from a backup may not know of the confirmation. Agents before 0.4.0 always undo.
+   *
+   * @generated from field: bool undo_confirmed = 50;
+   */
+  undoConfirmed: boolean;
+
+  /**
    * For a STAGE: only download and verify the release, ahead of the node's batch. No UNSTAGE follows, so the agent
    * discards it after some hours. It never replaces a staged upgrade.
    *
