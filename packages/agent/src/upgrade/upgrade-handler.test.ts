@@ -460,6 +460,16 @@ describe('COMPENSATE', () => {
 });
 
 describe('CONFIRM', () => {
+  it('keeps a control plane that has forgotten it from undoing the attempt unasked', async () => {
+    const { handler } = await agent();
+    await handler.handle(command(Operation.UPGRADE));
+    await handler.handle(command(Operation.CONFIRM));
+    await handler.handle(command(Operation.COMPENSATE));
+    expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'attempt_confirmed' });
+    await handler.handle(command(Operation.COMPENSATE, { undoConfirmed: true }, { commandId: 'asked' }));
+    expect(last()).toMatchObject({ outcome: Outcome.ROLLED_BACK, runningChecksum: OLD });
+  });
+
   it('marks a completed attempt as good', async () => {
     const { handler, store } = await agent();
     await handler.handle(command(Operation.UPGRADE));

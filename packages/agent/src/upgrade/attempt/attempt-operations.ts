@@ -145,6 +145,9 @@ export class AttemptOperations {
       record.outcome = 'rolled_back';
       return this.#run(record, order);
     }
+    if (record.confirmed && record.outcome === 'completed' && !request.undoConfirmed) {
+      throw new AgentError('attempt_confirmed', 'the upgrade had already been confirmed, so it was not undone');
+    }
     await this.#requireLatest(record);
     if (record.outcome !== 'rolled_back') goBackFromHere(record);
     return this.#run(record, order);
