@@ -4,6 +4,7 @@ import { openIncident } from '@hoodcloud/controlplane/incidents/open-incident';
 import { ApiFixture } from '@hoodcloud/controlplane/testing/http/api-fixture';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import type { RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
+import { placeHealthHolds } from '@hoodcloud/testkit/health-hold-rows';
 import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { addGroups } from './world-groups.ts';
 import { addNotifications } from './world-notifications.ts';
@@ -35,6 +36,7 @@ const CONTROLS: Readonly<Record<string, RolloutStatus>> = {
   approveRollout: 'running',
   rollbackRollout: 'completed',
   retryRolloutNode: 'running',
+  forceRolloutNode: 'running',
   skipRolloutNode: 'running',
   // on the chains that a freeze of world-policies.ts covers
   overrideRule: 'running',
@@ -123,6 +125,9 @@ async function addRollout(
   await insertRolloutNode(db, id, canary, { status: 'succeeded', ...ended });
   await insertRolloutNode(db, id, failed, { status: 'failed', batch_index: 1, ...ended });
   await insertRolloutNode(db, id, waiting, { batch_index: 1 });
+  if (operation === 'forceRolloutNode') {
+    await placeHealthHolds(db, id, { stalledChecks: [{ nodeId: waiting, why: '' }] }, (nodeId) => nodeId);
+  }
 }
 
 async function addIncident(api: ApiFixture): Promise<string> {

@@ -10,7 +10,7 @@ import { checksumOf } from './rows.ts';
 export async function placeHealthHolds(
   db: Database,
   rolloutId: string,
-  { stalledChecks = [], catchingUp = [], troubled = [], awaitedInRotation }: RolloutSnapshot,
+  { stalledChecks = [], catchingUp = [], troubled = [], awaitedInRotation }: Partial<RolloutSnapshot>,
   idOf: (nodeId: string) => string,
 ): Promise<void> {
   for (const [waiting, { nodeId, why }] of awaitedInRotation ?? []) {

@@ -223,10 +223,11 @@ export class RolloutLab {
   async order(
     rolloutId: string,
     kind: 'pause' | 'resume' | 'cancel' | 'force' | 'approve_canary' | 'rollback',
+    nodeId: string | null = null,
   ): Promise<void> {
     await this.db.transaction().execute(async (tx) => {
-      await insertControl(tx, rolloutId, kind);
-      await wakeRollout(tx, rolloutId, kind === 'rollback' ? 'wake' : kind);
+      await insertControl(tx, rolloutId, kind, nodeId);
+      await wakeRollout(tx, rolloutId, kind === 'rollback' || nodeId ? 'wake' : kind);
     });
   }
 

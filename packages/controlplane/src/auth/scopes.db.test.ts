@@ -94,6 +94,7 @@ const NEEDED: Readonly<Record<Scope, readonly string[]>> = {
     'startRolloutPlan',
     'createRolloutGroup',
     'forceRollout',
+    'forceRolloutNode',
     'putDisruptionBudget',
     'putMaintenanceWindow',
     'putFreeze',

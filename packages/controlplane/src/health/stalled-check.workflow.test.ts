@@ -142,16 +142,19 @@ it.concurrent('a rollback also rolls back the node with the stalled check', asyn
   expect([await first(), undone()]).toMatchObject([{ upgrade_phase: 'ROLLED_BACK' }, 1]);
 });
 
-it.concurrent('force accepts that node, and not the next one that stalls', async () => {
-  const { rolloutId, until, first } = await stalled();
-  await lab.order(rolloutId, 'force');
-  await until(
-    'migrating',
-    ({ status, succeeded_nodes }) =>
-      status === 'paused' && succeeded_nodes === 1 && lab.commandsOf(rolloutId, 'UPGRADE').length === 2,
-  );
-  expect(await first()).toMatchObject({ status: 'succeeded', status_reason: 'passed_by_operator' });
-});
+it.concurrent.each([false, true])(
+  'force accepts that node, and not the next one that stalls (by name: %s)',
+  async (byName) => {
+    const { rolloutId, until, first, upgraded } = await stalled();
+    await lab.order(rolloutId, 'force', byName ? upgraded()[0] : null);
+    await until(
+      'migrating',
+      ({ status, succeeded_nodes }) =>
+        status === 'paused' && succeeded_nodes === 1 && lab.commandsOf(rolloutId, 'UPGRADE').length === 2,
+    );
+    expect(await first()).toMatchObject({ status: 'succeeded', status_reason: 'passed_by_operator' });
+  },
+);
 
 it.concurrent('the next batch waits until a node that was synced before has caught up', async () => {
   const { until, upgraded, first } = await twoNodes('none');

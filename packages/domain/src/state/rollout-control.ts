@@ -24,7 +24,7 @@ export interface RolloutControl {
   readonly actor: string;
   readonly reason: string | null;
   readonly createdAt: number;
-  /** `retry` and `skip` name a node; null for the others. */
+  /** `retry` and `skip` name a node, and `force` may; null for the others. */
   readonly nodeId: string | null;
   /** `resume` acknowledges the failures so far. This is their count when it was requested. */
   readonly failuresAcknowledged: number | null;
@@ -81,7 +81,8 @@ const STEPS: Readonly<Record<RolloutControlKind, Step>> = {
   cancel: (before, cancel) => ({ ...before, cancel, pause: null, rollback: null }),
   // The last one wins and clears what contradicts it.
   rollback: (before, rollback) => ({ ...before, rollback, cancel: null, pause: null }),
-  force: (before, force) => ({ ...before, force }),
+  // One that names a node only accepts its stalled health check.
+  force: (before, force) => (force.nodeId ? before : { ...before, force }),
   approve_canary: (before, approval) => ({ ...before, approval }),
   retry: unchanged,
   skip: unchanged,

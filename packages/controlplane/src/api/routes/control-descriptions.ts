@@ -54,6 +54,12 @@ export const CONTROL_DESCRIPTIONS = {
       'rollout, even if the rollout has finished. A pending node whose staging failed is staged again. ' +
       'Rejected if a newer rollout has since changed the node.',
   },
+  forceNode: {
+    summary: 'Accept a node whose health check has stalled',
+    description:
+      'Counts this node as succeeded without a passed health check. The failure limits and the guard against a ' +
+      'halted chain stay in force.',
+  },
   skip: {
     summary: 'Skip a node',
     description:

@@ -192,11 +192,11 @@ export function rolloutRoutes(api: FastifyInstance, parts: RolloutRouteParts): v
     handler: async ({ params }) =>
       orNotFound(await findRolloutNodeLogs(db, params.id, params.nodeId), 'rollout_node', params.nodeId),
   });
-  for (const kind of ['retry', 'skip'] as const) {
+  for (const kind of ['retry', 'skip', 'force'] as const) {
     route(api, 'POST', `/rollouts/:id/nodes/:nodeId/${kind}`, {
-      scope: 'operate',
+      scope: kind === 'force' ? 'admin' : 'operate',
       operationId: `${kind}RolloutNode`,
-      ...CONTROL_DESCRIPTIONS[kind],
+      ...CONTROL_DESCRIPTIONS[kind === 'force' ? 'forceNode' : kind],
       params: rolloutNodeParamsSchema,
       ...conditionalMutationSchema,
       body: kind === 'retry' ? rollbackRequestSchema : controlRequestSchema,

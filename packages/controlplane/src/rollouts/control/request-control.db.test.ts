@@ -2,6 +2,7 @@ import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { CONTROL_LEGAL_IN, ROLLOUT_CONTROLS, type RolloutControlKind } from '@hoodcloud/domain/state/rollout-control';
 import { ROLLOUT_STATUSES, type RolloutStatus } from '@hoodcloud/domain/state/rollout-status';
+import { placeHealthHolds } from '@hoodcloud/testkit/health-hold-rows';
 import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type Answer, ApiFixture, TEST_PROFILE } from '../../testing/http/api-fixture.ts';
@@ -87,6 +88,15 @@ const SIGNAL: Partial<Record<RolloutControlKind, string>> = {
   force: 'force',
   approve_canary: 'approve_canary',
 };
+
+it('takes a force for one node only once its check has stalled, and sends no signal that forces the rollout', async () => {
+  const id = await rolloutIn('paused');
+  const force = () => api.call('POST', `/rollouts/${id}/nodes/${nodes.waiting}/force`, {});
+  expect(await force()).toMatchObject({ status: 409, body: { code: 'check_not_stalled' } });
+  await placeHealthHolds(api.database.db, id, { stalledChecks: [{ nodeId: nodes.waiting }] }, (nodeId) => nodeId);
+  expect((await force()).status).toBe(200);
+  expect(await written(id)).toMatchObject({ controls: [{ kind: 'force' }], messages: [{ signal: 'wake' }] });
+});
 
 describe('every control in every status', () => {
   it.each(legal)('%s is taken from a %s rollout, with who and why, and the engine is told', async (kind, status) => {

@@ -23,7 +23,7 @@ import { acceptRollbackRisk } from './rollback-nodes.ts';
 export interface ControlCall {
   readonly rolloutId: string;
   readonly kind: RolloutControlKind;
-  /** For `retry` and `skip`. */
+  /** For `retry` and `skip`, and for a `force` that accepts one node. */
   readonly nodeId?: string;
   readonly actor: string;
   readonly reason?: string | undefined;
@@ -94,7 +94,7 @@ export async function requestControl(tx: Db, sources: RolloutSources, order: Con
   }
   await storeControl(tx, order, snapshot);
   await applyAtOnce(tx, sources.targets, order, rollout);
-  await wakeRollout(tx, rollout.id, SIGNALS[order.kind]);
+  await wakeRollout(tx, rollout.id, order.nodeId ? 'wake' : SIGNALS[order.kind]);
 }
 
 /** Where the chain requires a second person, the creator of a rollout cannot approve it. */

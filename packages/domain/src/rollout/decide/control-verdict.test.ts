@@ -147,6 +147,7 @@ describe('facts of a snapshot', () => {
       controls: [aControl('pause', 5)],
     });
     expect(controlFacts(snapshot, none, 'b')).toEqual({
+      nodeStalled: false,
       status: 'running',
       direction: 'upgrade',
       strategy: 'canary',

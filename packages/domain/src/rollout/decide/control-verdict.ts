@@ -47,6 +47,8 @@ export interface ControlFacts {
   readonly succeededNodes: number;
   /** A node's health check waits for a person. */
   readonly checkStalled?: boolean;
+  /** Whether that is so for the node that the control names; omitted if it names none. */
+  readonly nodeStalled?: boolean;
   /** A newer rollout that has touched nodes of this one; null when none has. */
   readonly newerRolloutId: string | null;
   /** For `retry` and `skip`; null when the rollout has no such node. */
@@ -72,7 +74,8 @@ const always: Details = () => LEGAL;
 
 function resume({ status, pausePending, checkStalled }: ControlFacts): ControlVerdict {
   if (status === 'paused' && checkStalled) {
-    const choices = 'Wait for it, accept the node (force), roll it back (rollback) or leave it as it is (cancel).';
+    const choices =
+      'Wait for it, accept the node (force with its name), roll it back (rollback) or leave it as it is (cancel).';
     return refuse(
       'health_check_stalled',
       `A health check has stalled, and the rollout resumes when it passes. ${choices}`,
@@ -150,12 +153,20 @@ function skip({ node }: ControlFacts): ControlVerdict {
   );
 }
 
+function force({ nodeStalled }: ControlFacts): ControlVerdict {
+  if (nodeStalled !== false) return LEGAL;
+  return refuse(
+    'check_not_stalled',
+    'The node has no stalled health check in this rollout, so there is nothing to accept.',
+  );
+}
+
 const DETAILS: Readonly<Record<RolloutControlKind, Details>> = {
   start: always,
   pause: always,
   resume,
   cancel: always,
-  force: always,
+  force,
   approve_canary: approve,
   rollback,
   retry,
@@ -201,7 +212,7 @@ export function controlVerdict(kind: RolloutControlKind, facts: ControlFacts): C
 
 /**
  * The facts as a snapshot shows them. What other rollouts did is not in a snapshot, so the caller adds it.
- * @param nodeId the node that `retry` or `skip` names
+ * @param nodeId the node that the control names
  */
 export function controlFacts(
   snapshot: RolloutSnapshot,
@@ -223,6 +234,7 @@ export function controlFacts(
     succeededNodes:
       snapshot.nodes.filter((node) => node.status === 'succeeded').length + (snapshot.succeededNotLoaded ?? 0),
     checkStalled: (snapshot.stalledChecks ?? []).length > 0,
+    ...(nodeId !== null && { nodeStalled: (snapshot.stalledChecks ?? []).some((one) => one.nodeId === nodeId) }),
     inGroup: (snapshot.rollout.groupFailurePolicy ?? null) !== null,
     ...(followsLeader(snapshot.rollout) && { follows: snapshot.rollout.leaderId }),
     newerRolloutId: newer.rollout,

@@ -127,6 +127,7 @@ export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecis
 }
 
 export interface StalledFacts {
+  readonly nodeId: string;
   /** When the check started waiting for an operator, in epoch milliseconds. */
   readonly stalledAt: number;
   readonly direction: RolloutDirection;
@@ -140,16 +141,17 @@ export interface StalledFacts {
  */
 export function answerToStall(
   verdict: Extract<HealthVerdict, { kind: 'stalled' }>,
-  { stalledAt, direction, rolloutStatus }: StalledFacts,
+  { nodeId, stalledAt, direction, rolloutStatus }: StalledFacts,
   controls: readonly RolloutControl[],
 ): HealthVerdict {
-  const { force, cancel, rollback } = effectiveControls(controls);
+  const { cancel, rollback } = effectiveControls(controls);
   const undo = direction === 'upgrade' ? rollback : null;
   if (undo && undo.createdAt >= stalledAt) return { kind: 'failed', reasons: verdict.reasons };
   if (undo || cancel || isEndedRollout(rolloutStatus)) {
     return { kind: 'failed', reasons: [reason('health_check_abandoned'), ...verdict.reasons] };
   }
-  if (force === null || force.createdAt < stalledAt) return verdict;
+  const force = controls.findLast((one) => one.kind === 'force' && (one.nodeId ?? nodeId) === nodeId);
+  if (force === undefined || force.createdAt < stalledAt) return verdict;
   return { kind: 'healthy', reason: reason('passed_by_operator', { actor: force.actor }), catchingUp: false };
 }
 
