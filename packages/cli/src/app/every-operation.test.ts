@@ -36,6 +36,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   planGroupRollback: `group rollback ${ID} --dry-run`,
   rollbackRollout: `rollout rollback ${ID}`,
   retryRolloutNode: `rollout retry ${ID} ${ID}`,
+  forceRolloutNode: `rollout force ${ID} ${ID}`,
   skipRolloutNode: `rollout skip ${ID} ${ID}`,
   listRolloutOverrides: `rollout overrides ${ID}`,
   overrideRule: `rollout override ${ID} freeze/payout --reason urgent`,

@@ -54,7 +54,10 @@ const CONTROLS: readonly ControlCommand[] = [
     what: 'stop permanently; upgrades in progress finish unless their agent is offline',
     taken: (rollout) => isEndedRollout(rollout.status) || says(rollout, 'canceling'),
   },
-  { name: 'force', what: 'ignore the failure limits and a halted chain, and accept a stalled health check' },
+  {
+    name: 'force',
+    what: 'accept the stalled health check of a node; without a node, accept all, and ignore the failure limits and a halted chain',
+  },
   {
     name: 'rollback',
     what: 'roll back the upgraded nodes to their previous version; --dry-run shows the plan',
@@ -73,6 +76,7 @@ export function addControlCommands(rollout: Command, act: Act): void {
   for (const control of CONTROLS) {
     const command = actionCommand(rollout, control.name, control.what);
     if (control.forNode) command.argument('<node>', 'the node, by name or id');
+    if (control.name === 'force') command.argument('[node]', 'the only node to accept, by name or id');
     if (control.name === 'rollback' || control.name === 'retry') addRollbackOptions(command);
     command.action(act<ControlFlags>((io, args, flags) => order(io, control, args, flags)));
   }
@@ -81,14 +85,15 @@ export function addControlCommands(rollout: Command, act: Act): void {
 async function order(
   io: CommandIo,
   control: ControlCommand,
-  [given = '', node = '']: readonly string[],
+  [given = '', node]: readonly string[],
   flags: ControlFlags,
 ): Promise<ExitCode | undefined> {
   const { reason, dryRun, watch } = flags;
   const id = await resolveRolloutId(io.api, given);
-  const path = control.forNode
-    ? PATHS.rolloutNodeControl(id, await resolveRolloutNodeId(io.api, id, node), control.name)
-    : PATHS.rolloutControl(id, control.name);
+  const path =
+    node !== undefined
+      ? PATHS.rolloutNodeControl(id, await resolveRolloutNodeId(io.api, id, node), control.name)
+      : PATHS.rolloutControl(id, control.name);
   const terms =
     control.name === 'rollback' ? await reviewRollback(io, PATHS.rollbackPlan(id), flags) : rollbackTerms(flags);
   // A person wants to see what follows from the request. Programs get the whole history.

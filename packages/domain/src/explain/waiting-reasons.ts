@@ -253,7 +253,7 @@ export const WAITING_REASONS = {
   duplicate_instance: { from: 'proof', next: 'Stop one of the instances now.' },
   health_check_stalled: {
     from: 'proof',
-    next: "Read the node's log, then wait, accept it (force), roll it back (rollback) or leave it (cancel).",
+    next: "Read the node's log, then wait, accept it (force with its name), roll it back (rollback) or leave it (cancel).",
   },
   passed_syncing: { from: 'end', next: 'Nothing, as long as it catches up.' },
   passed_no_worse: { from: 'end', next: 'Investigate the node: its problem is older than the upgrade.' },
