@@ -32,9 +32,9 @@ describe.skipIf(!hostsAvailable())('geth, judged by eth_syncing and eth_blockNum
   }, 600_000); // geth may have to be built first
   afterAll(() => lab?.dispose());
 
-  it('undoes an upgrade after which it runs but no longer serves its RPC, and says so', async () => {
+  it('stalls when it runs but no longer serves its RPC, says so, and is rolled back on request', async () => {
     const config_changes = [{ path: FLAGS, template: 'flags.env.tmpl' }];
-    const bad = await chain.upgrade(chain.offer('moved-rpc', { ...rebuild, config_changes }));
+    const bad = await chain.rollBack(await chain.stall(chain.offer('moved-rpc', { ...rebuild, config_changes })));
     expect(bad.summary).toMatch(/^failed ROLLED_BACK: .*eth_syncing on endpoint rpc answered 404/);
     await lab.untilNode(lab.host.name);
     expect(await runsRebuild()).toBe(false);

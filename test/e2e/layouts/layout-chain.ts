@@ -59,7 +59,13 @@ export class LayoutChain {
     return outcome;
   }
 
-  /** Rolls a finished rollout back, and waits for the result. */
+  /** Runs a rollout until it pauses for a stalled health check. */
+  async stall(upgradeId: string): Promise<Outcome> {
+    const id = await this.start(upgradeId);
+    return this.until(id, ({ status, in_flight_nodes }) => status === 'paused' && in_flight_nodes > 0);
+  }
+
+  /** Rolls a finished or stalled rollout back, and waits for the result. */
   async rollBack({ rollout: { id } }: Outcome): Promise<Outcome> {
     await this.#api.post(`/rollouts/${id}/rollback`);
     return this.until(id, (rollout) => rollout.direction === 'rollback' && isSettled(rollout));

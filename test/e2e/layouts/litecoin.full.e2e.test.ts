@@ -65,10 +65,10 @@ describe.skipIf(!hostsAvailable())('litecoind, judged by its own RPC', () => {
     expect(new Set([first, second, await cookie()]).size).toBe(3);
   });
 
-  it('undoes a release that runs but no longer says whether it is synced, and names the field', async () => {
+  it('stalls on a release that runs but no longer says whether it is synced, and names the field', async () => {
     const build = await litecoindBuild('v3');
     build.write('initial_block_downld', build.indexOf('initialblockdownload'));
-    const bad = await chain.upgrade(offer('v3', build));
+    const bad = await chain.rollBack(await chain.stall(offer('v3', build)));
     expect(bad.summary).toMatch(/^failed ROLLED_BACK: .*getblockchaininfo .* no result\.initialblockdownload/);
     expect(await runs()).toBe('v1');
     await lab.untilNode(lab.host.name);

@@ -92,7 +92,7 @@ const SIGNAL: Partial<Record<RolloutControlKind, string>> = {
 it('takes a force for one node only once its check has stalled, and sends no signal that forces the rollout', async () => {
   const id = await rolloutIn('paused');
   const force = () => api.call('POST', `/rollouts/${id}/nodes/${nodes.waiting}/force`, {});
-  expect(await force()).toMatchObject({ status: 409, body: { code: 'check_not_stalled' } });
+  expect(await force()).toMatchObject({ status: 409, body: { details: { reason: 'check_not_stalled' } } });
   await placeHealthHolds(api.database.db, id, { stalledChecks: [{ nodeId: nodes.waiting }] }, (nodeId) => nodeId);
   expect((await force()).status).toBe(200);
   expect(await written(id)).toMatchObject({ controls: [{ kind: 'force' }], messages: [{ signal: 'wake' }] });
