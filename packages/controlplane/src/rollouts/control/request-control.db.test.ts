@@ -22,7 +22,9 @@ beforeAll(async () => {
   };
 });
 beforeEach(async () => {
-  await api.database.pool.query('truncate active_chains, engine_messages, events; delete from rollouts');
+  await api.database.pool.query(
+    'truncate active_chains, engine_messages, events, health_validations; delete from rollouts',
+  );
   await api.database.pool.query('update nodes set last_heartbeat_at = now()'); // offline after 30 s otherwise
 });
 afterAll(() => api.dispose());
