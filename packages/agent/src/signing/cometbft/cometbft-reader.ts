@@ -1,5 +1,6 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import { asRecord, asText, heightOf } from '@hoodcloud/domain/release/import/announcement';
+import { type Approach, approachAfter } from '@hoodcloud/domain/signing/closing-in';
 import { MARKS, TURNS_KEPT } from '@hoodcloud/domain/signing/turns';
 import { describeError } from '../../errors/agent-error.ts';
 import { type CallResult, NodeFailure, SdkNode } from '../../governance/sdk-node.ts';
@@ -35,6 +36,7 @@ interface Validator {
   readonly slashing: SlashingState;
   readonly power: VotingPower;
   readonly isLocal: Promise<boolean | null>;
+  approach: Approach | null;
 }
 
 /**
@@ -92,6 +94,8 @@ class CometbftReader implements SigningReader {
     };
     // Its validator set and its application's state are those of the past.
     if (status.catchingUp) return identity;
+    const at = Date.now();
+    validator.approach = approachAfter(validator.approach, { at, height: latest, blockTimeMs: status.blockTimeMs });
     const failed = (error: unknown): SigningReading => ({ error: describeError(error).message });
     const unread = await this.#recordTurns(validator, status, turns).then(() => null, failed);
     const missedAt = turns.turns.lastIndexOf(MARKS.missed);
@@ -101,7 +105,14 @@ class CometbftReader implements SigningReader {
       // Voting power shows that it is active, so only the number of missable blocks is lost.
       .catch((error): SigningReading => (status.hasPower ? { standing: 'active' } : failed(error)));
     const power = await validator.power.read(status);
-    return { ...identity, ...(power && { power }), currentTurn: latest + 1, ...standing, ...unread };
+    const isClosingIn = at < validator.approach.closingUntil && turns.turns.endsWith(MARKS.missed);
+    return {
+      ...identity,
+      ...(power && { power }),
+      ...(!isClosingIn && { currentTurn: latest + 1 }),
+      ...standing,
+      ...unread,
+    };
   }
 
   #validatorOf(process: RunningProcess, { address, network }: Status, turns: TurnLog): Validator {
@@ -121,6 +132,7 @@ class CometbftReader implements SigningReader {
       commits: new CommitMarks(this.#node, address),
       slashing: new SlashingState(this.#node, address),
       isLocal: isLocalKey(address, process.pid, this.#dataDir),
+      approach: null,
     };
     return this.#validator;
   }

@@ -65,6 +65,8 @@ export interface UpgradeRequest {
   readonly hooks: readonly VendorHook[];
   /** The upgrade plan of the chain that this upgrade is for; null when it is for none. */
   readonly planName: string | null;
+  /** A COMPENSATE applies even if the attempt was confirmed. */
+  readonly undoConfirmed?: boolean;
   readonly purpose: Purpose;
   readonly ifDown: IfDown;
   /** Null: the chain data is neither saved nor restored. */
@@ -145,6 +147,7 @@ export function readPayload(payload: UpgradePayload): UpgradeRequest {
     checkpoint: readCheckpoint(payload),
     hooks: readHooks(payload.hooks),
     planName: payload.fork?.planName || payload.activation?.planName || null,
+    ...(payload.undoConfirmed && { undoConfirmed: true }),
     purpose: purposeOf(payload),
     ifDown: ifDownOf(payload),
     preset: payload.preset,
