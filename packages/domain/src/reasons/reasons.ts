@@ -63,7 +63,7 @@ export const REASONS = {
   },
   component_unhealthy: {
     severity: 'warning',
-    sentence: '{binary} was upgraded, but these nodes are still not healthy after {seconds} s: {node}.',
+    sentence: '{binary} was upgraded, but these nodes are still not healthy after {seconds} s: {node}.{hint?}',
   },
   component_failed: { severity: 'warning', sentence: '{binary} was not upgraded: {why}{hint?}' },
   component_paused: { severity: 'warning', sentence: '{binary} is paused: {why}{hint?}' },
@@ -84,6 +84,10 @@ export const REASONS = {
       '{binary} was not rolled back on every node, so the components before it were not rolled back{where?}: {why}',
   },
   hosts_not_rolled_back: { severity: 'critical', sentence: 'Not every host was rolled back: {why}' },
+  earlier_component_skipped: {
+    severity: 'warning',
+    sentence: 'This node is skipped for {binary}, so no later component of the group changes it.',
+  },
   earlier_component_failed: {
     severity: 'warning',
     sentence: '{binary} failed on this node, so no later component of the group changes it.',

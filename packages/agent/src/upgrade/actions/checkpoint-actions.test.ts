@@ -1,10 +1,11 @@
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ArtifactKind, DataRestore, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { ArtifactKind, DataRestore, HookPoint, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { byRun } from '@hoodcloud/testkit/full-run';
 import fc from 'fast-check';
 import { pino } from 'pino';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import { signState, treeOf, writeFiles } from '../../testing/chain-data.ts';
 import { ConfigAgent, type Fields } from '../../testing/upgrade/config-agent.ts';
 import { sweepCheckpoints } from '../checkpoint-expiry.ts';
@@ -13,6 +14,21 @@ import { AttemptStore } from '../record/attempt-store.ts';
 const { UPGRADE, COMPENSATE } = Operation;
 const AUTO = { checkpoint: { mode: 'auto' } };
 const DAMAGES = { checkpoint: { mode: 'auto', damageStatedBy: 'manifest' } };
+const FORK = { fork: { height: 100n } };
+const MIGRATE = {
+  name: 'migrate',
+  point: HookPoint.AFTER_INSTALL,
+  command: ['{binary}', 'up'],
+  undo: ['{binary}', 'down'],
+  timeoutMs: 5_000,
+};
+const UNMIGRATE = {
+  ...MIGRATE,
+  point: HookPoint.BEFORE_INSTALL,
+  command: ['{binary}', 'down'],
+  undo: ['{binary}', 'up'],
+  inRollback: true,
+};
 
 /** The new release converts the database, and the old one spoils a converted one. */
 async function migratingNode() {
@@ -65,10 +81,12 @@ it('keeps a checkpoint that the data depends on while a failed undo has the node
   const store = await AttemptStore.open(agent.stateDir, () => undefined);
   const record = await store.load('first');
   const checkpoints = agent.checkpoints();
-  const isKeptForAYear = async (hasRunSince: boolean) => {
-    await store.save({ ...record, outcome: 'failed_rollback', progress: { ...record.progress, hasRunSince } });
+  const isKeptForAYear = async (runs: boolean) => {
+    agent.host.process = null;
+    if (runs) agent.host.spawn();
+    await store.save({ ...record, outcome: 'failed_rollback' });
     const now = () => Date.now() + 365 * 86_400_000;
-    await sweepCheckpoints({ store, log: pino({ level: 'silent' }), now }, { checkpoints });
+    await sweepCheckpoints({ store, log: pino({ level: 'silent' }), now }, { ...agent.service().parts, checkpoints });
     return (await checkpoints.list()).some(({ state }) => state === 'ready');
   };
   expect([await isKeptForAYear(false), await isKeptForAYear(true)]).toEqual([true, false]);
@@ -86,25 +104,22 @@ it('does not start a node that its operator had stopped, when a fixed release fo
   expect([host.installed, agent.starts()]).toEqual([fixed.checksum, 0]);
 });
 
-it.for([true, false])(
-  'starts a kept-down node unless it was started and stopped by hand: %s',
-  async (byHand, { signal }) => {
-    const { agent, host, release } = await migratingNode();
-    await agent.send(UPGRADE, DAMAGES);
-    await agent.checkpoints().delete('first');
-    await agent.send(COMPENSATE, {});
-    if (byHand) {
-      host.wanted = true;
-      host.spawn();
-    }
-    await agent.watchKeptDown(byHand ? signal : AbortSignal.timeout(200));
-    host.wanted = false;
-    host.process = null;
-    const fixed = release('fixed');
-    const result = await agent.send(UPGRADE, { attemptId: 'second', artifact: fixed });
-    expect([host.installed, result?.leftStopped, host.process === null]).toEqual([fixed.checksum, byHand, byHand]);
-  },
-);
+it.for([true, false])('starts a kept-down node unless it was started and stopped by hand: %s', async (byHand) => {
+  const { agent, host, release } = await migratingNode();
+  await agent.send(UPGRADE, DAMAGES);
+  await agent.checkpoints().delete('first');
+  await agent.send(COMPENSATE, {});
+  if (byHand) {
+    host.wanted = true;
+    host.spawn();
+  }
+  await agent.watch();
+  host.wanted = false;
+  host.process = null;
+  const fixed = release('fixed');
+  const result = await agent.send(UPGRADE, { attemptId: 'second', artifact: fixed });
+  expect([host.installed, result?.leftStopped, host.process === null]).toEqual([fixed.checksum, byHand, byHand]);
+});
 
 it.each([
   ['that needs no data restored', AUTO, Outcome.COMPLETED],
@@ -125,6 +140,97 @@ it('goes on without a checkpoint and says so, unless one is required', async () 
   expect((await agent.send(COMPENSATE, {}))?.errorMessage).toContain('the chain data was not restored');
   expect(host.process?.checksum).toBe(old.checksum);
 });
+
+it.each([
+  ['an upgrade', 'auto', {}, Outcome.ROLLED_BACK],
+  ['a fork', 'auto', FORK, Outcome.COMPLETED],
+  ['a fork', 'required', FORK, Outcome.ROLLED_BACK],
+])('settles %s whose checkpoint (%s) fails before or after the stop', async (_, mode, fields, outcome) => {
+  for (const isAfterStop of [false, true]) {
+    const { agent, host, old } = await migratingNode();
+    const other = openSync(join(agent.dataDir, isAfterStop ? 'schema' : '.upgrade-checkpoint'), 'a');
+    onTestFinished(() => closeSync(other));
+    const result = await agent.send(UPGRADE, { ...fields, checkpoint: { mode } });
+    expect([result?.outcome, result?.errorCode, host.process?.checksum]).toEqual(
+      outcome === Outcome.COMPLETED ? [outcome, '', agent.target] : [outcome, 'no_checkpoint', old.checksum],
+    );
+  }
+});
+
+it.each([
+  ['an undo', COMPENSATE, Outcome.ROLLED_BACK],
+  ['a rollback', UPGRADE, Outcome.COMPLETED],
+])('goes past the failed undo of a migration in %s only with a checkpoint', async (_, operation, outcome) => {
+  for (const hasCheckpoint of [true, false]) {
+    const { agent, host, schema, old, back } = await migratingNode();
+    await agent.send(UPGRADE, { ...AUTO, hooks: [MIGRATE] });
+    if (!hasCheckpoint) await agent.checkpoints().delete('first');
+    host.commandEnds.push({ code: 1 });
+    const result = await agent.send(operation, operation === UPGRADE ? { ...back, ...AUTO, hooks: [UNMIGRATE] } : {});
+    expect([result?.outcome, schema(), host.process?.checksum]).toEqual(
+      hasCheckpoint ? [outcome, '1', old.checksum] : [Outcome.FAILED_ROLLBACK, '2', undefined],
+    );
+    expect([result, ...(result?.steps ?? [])].map((one) => one?.errorMessage).join()).toContain('exited with status 1');
+  }
+});
+
+it.each([
+  [COMPENSATE, 'before-undo:take_checkpoint'],
+  [UPGRADE, 'before:restore_checkpoint'],
+])('starts nothing on half-migrated data if the checkpoint vanishes (%i, %s)', async (operation, point) => {
+  const { agent, host, back } = await migratingNode();
+  await agent.send(UPGRADE, { ...AUTO, hooks: [MIGRATE] });
+  host.commandEnds.push({ code: 1 });
+  const fields = operation === UPGRADE ? { ...back, ...AUTO, hooks: [UNMIGRATE] } : {};
+  const result = await agent.send(operation, fields, async (reached) => {
+    if (reached === point) await agent.checkpoints().delete('first');
+  });
+  expect([result?.outcome, host.process]).toEqual([Outcome.FAILED_ROLLBACK, null]);
+});
+
+it.each([
+  ['an upgrade', {}, ['ready']],
+  ['a fork', FORK, []],
+])('weighs the checkpoint against a nearly full disk during the health check of %s', async (_, fields, left) => {
+  const { agent } = await migratingNode();
+  await agent.send(UPGRADE, { ...AUTO, ...fields });
+  const store = await AttemptStore.open(agent.stateDir, () => undefined);
+  const { stateDir, dataDir } = agent;
+  const checkpoints = new Checkpoints({ stateDir: join(stateDir, 'checkpoints'), dataDir, minFreeGb: 1e6 });
+  await sweepCheckpoints({ store, log: pino({ level: 'silent' }), now: Date.now }, { checkpoints });
+  expect((await checkpoints.list()).map(({ state }) => state)).toEqual(left);
+});
+
+it('refuses before the stop if a promised checkpoint has become impossible, until a plan says so', async () => {
+  const { agent } = await migratingNode();
+  expect((await agent.plan(AUTO)).notes.join()).toContain('Checkpoint by');
+  rmSync(join(agent.dataDir, 'schema'));
+  expect([(await agent.send(UPGRADE, AUTO))?.errorCode, agent.starts()]).toEqual(['no_checkpoint', 0]);
+  expect((await agent.plan(AUTO)).notes.join()).toContain('No checkpoint');
+  expect((await agent.send(UPGRADE, { ...AUTO, attemptId: 'second' }))?.outcome).toBe(Outcome.COMPLETED);
+});
+
+it.each([
+  ['fails an upgrade', {}, 'no_checkpoint'],
+  ['does not keep a node from its fork', FORK, ''],
+])('a copy that hangs %s', async (_, fields, errorCode) => {
+  const { agent } = await migratingNode();
+  writeFileSync(join(agent.stateDir, 'cp'), '#!/bin/sh\nexec sleep 600\n', { mode: 0o755 });
+  vi.stubEnv('PATH', `${agent.stateDir}:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const result = await agent.send(UPGRADE, { ...fields, checkpoint: { mode: 'auto', timeoutMs: 300 } });
+  expect([result?.errorCode, await agent.checkpoints().list()]).toEqual([errorCode, []]);
+});
+
+it('waits for a copy that takes longer than its budget, as long as it works', async () => {
+  const { agent } = await migratingNode();
+  const slow = '#!/bin/sh\nfor n in $(seq 30); do sleep 0.1; done\nexec /bin/cp "$@"\n';
+  writeFileSync(join(agent.stateDir, 'cp'), slow, { mode: 0o755 });
+  vi.stubEnv('PATH', `${agent.stateDir}:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await agent.send(UPGRADE, { checkpoint: { mode: 'auto', timeoutMs: 2_500 } });
+  expect(await agent.checkpoints().list()).toMatchObject([{ state: 'ready' }]);
+}, 60_000);
 
 it('refuses a path outside the data directory from the control plane', async () => {
   const { agent } = await migratingNode();

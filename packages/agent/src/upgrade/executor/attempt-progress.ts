@@ -14,12 +14,10 @@ export interface AttemptProgress {
   waitsForDisk?: boolean;
   /** Set if the upgrade went on without the checkpoint that it wanted. */
   whyNoCheckpoint?: string;
+  /** The undo of a migration hook has failed, so only the checkpoint can repair the data. */
+  halfMigrated?: boolean;
   /** The agent, not Cosmovisor, has switched to the fork's release. */
   switchedForCosmovisor?: boolean;
-  /** The undo left the node stopped on the new release, because the old one would damage its data. */
-  staysDown?: boolean;
-  /** The node was seen running after the undo had failed, so a later stop is its operator's. */
-  hasRunSince?: boolean;
   /** An operator has decided that the undo starts the old release on the data as it is. */
   keepsData?: boolean;
 }

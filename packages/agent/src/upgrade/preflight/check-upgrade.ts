@@ -20,7 +20,7 @@ export interface UpgradeFindings {
 
 /**
  * Runs the `check` of each action that the upgrade would execute, with the parameters that it would have. Unlike the
- * upgrade it continues after a refusal. Nothing is written, not even the attempt's record.
+ * upgrade it continues after a refusal. Nothing is written, except that a checkpoint was promised.
  */
 export async function checkUpgrade(
   environment: RunEnvironment,
@@ -42,7 +42,7 @@ export async function checkUpgrade(
   await collect(async () => {
     const request = readPayload(upgrade);
     const command = { request, component, payload: toJson(UpgradePayloadSchema, upgrade) };
-    const begun = await beginAttempt(command, environment.now());
+    const begun = await beginAttempt(command, environment);
     const cosmovisor = await cosmovisorOf(component.runtime);
     // Surveying would create Cosmovisor's directory for releases. Without it no release can be in the way.
     const isBare = cosmovisor !== null && request.planName !== null && !(await isFolder(cosmovisor.layout.upgrades));

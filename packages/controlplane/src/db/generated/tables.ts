@@ -309,6 +309,7 @@ export interface NodeComponentsTable {
   checkpoints: Generated<unknown>;
   host_changes: Generated<string[]>;
   image: string | null;
+  keys_loaded_at: Date | null;
 }
 
 export interface NodeConfigStateTable {
@@ -398,6 +399,8 @@ export interface NodesTable {
   moved_out_at: Date | null;
   agent_version: string | null;
   agent_checksum: string | null;
+  voting_key: string | null;
+  reported_power: unknown;
 }
 
 export interface NotificationChannelsTable {
@@ -646,6 +649,7 @@ export interface RolloutsTable {
   yielded: Generated<boolean>;
   resync: Generated<boolean>;
   leader_id: string | null;
+  down_validators: Generated<string[]>;
 }
 
 export interface RuleOverridesTable {
@@ -707,6 +711,10 @@ export interface StoredFilesTable {
   created_by: string | null;
   created_at: Generated<Date>;
   kept_until: Date;
+}
+
+export interface UnguardedChainsTable {
+  chain_profile_id: string;
 }
 
 export interface UpcomingRolloutsTable {
@@ -810,6 +818,7 @@ export interface Tables {
   stored_chain_files: StoredChainFilesTable;
   stored_file_chunks: StoredFileChunksTable;
   stored_files: StoredFilesTable;
+  unguarded_chains: UnguardedChainsTable;
   upcoming_rollouts: UpcomingRolloutsTable;
   upcoming_upgrades: UpcomingUpgradesTable;
   upgrade_announcements: UpgradeAnnouncementsTable;
