@@ -89,3 +89,19 @@ it.each([
   expect(await rig.rollouts(chain)).toMatchObject([{ offline_policy: policy }]);
   expect(out).toContain(warning);
 });
+
+it('does not take a patch for the release of a fork that the chain has crossed without one node', async () => {
+  const nodes = [
+    { version: 'v2.0.0', height: 600 },
+    { state: 'down', height: 100 },
+  ] as const;
+  const chain = await rig.chain({ nodes });
+  rig.github.release(`o/${chain}`, { tag: 'v2.0.1', assets: { 'cometbft-linux-amd64': elf('v2.0.1') } });
+  const pace = { chain_profile_id: chain, best_height: 400, grew_at: new Date() };
+  await rig.api.database.db.insertInto('chain_heights').values(pace).execute();
+  await rig.hoodctl(['upcoming', 'announce', chain, 'v2.0.0', '--plan', 'V2 Lambda', '--height', '500']);
+  await rig.api.database.pool.query('update chain_heights set best_height = 600 where chain_profile_id = $1', [chain]);
+  const { code, out, err } = await rig.hoodctl(upgrade(chain, 'v2.0.1', '--yes'));
+  expect(code, out + err).toBe(0);
+  expect(await rig.rollouts(chain)).toMatchObject([{ start_at_height: null }]);
+});

@@ -1,5 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
+import { isBeyondFork } from '@hoodcloud/domain/fork/fork-readiness';
 import { forkOfRelease, type KnownFork, knownForkText } from '@hoodcloud/domain/fork/known-fork';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { allPages } from '../api/api-client.ts';
@@ -31,7 +32,16 @@ export async function calendarFork({ io, api, target, version, flags }: Upgrade)
       : [];
   });
   if (flags.forkPlan !== undefined) return namedFork(dated, flags.forkPlan);
-  const match = forkOfRelease({ version, checksums: [], running: runningVersions(target) }, dated);
+  const release = { version, checksums: [], running: runningVersions(target) };
+  // A node that stayed behind does not make every later release the fork's. The control plane keeps those from it.
+  const isCrossed = (fork: (typeof dated)[number]): boolean =>
+    isBeyondFork(fork.upcoming.current_height, fork) &&
+    forkOfRelease(release, [fork])?.evidence !== 'version' &&
+    release.running.some((one) => one !== null && forkOfRelease({ ...release, running: [one] }, [fork]) === null);
+  const match = forkOfRelease(
+    release,
+    dated.filter((fork) => !isCrossed(fork)),
+  );
   const fork = dated.find((one) => one === match?.fork);
   if (fork === undefined) return null;
   const text = oneLine(knownForkText(fork));

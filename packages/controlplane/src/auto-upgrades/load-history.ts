@@ -88,10 +88,12 @@ export async function loadPrecedents(
            r.direction = 'rollback' or r.status = 'failed' or r.failed_nodes > 0
              or exists (select 1 from incidents i where i.rollout_id = r.id and i.status <> 'resolved')
              or exists (select 1 from rollout_nodes rn join nodes n on n.id = rn.node_id
-                         where rn.rollout_id = r.id and rn.status = 'succeeded' and n.state = 'down') as troubled
+                         where rn.rollout_id = r.id and rn.status = 'succeeded' and not rn.left_stopped
+                           and n.state = 'down') as troubled
       from rollouts r
      where r.chain_profile_id = any(${[...chains]}::text[]) and r.binary_name = ${component}
-       and (r.ended_at is null or r.direction = 'rollback' or r.succeeded_nodes + r.failed_nodes > 0)
+       and (r.ended_at is null or r.direction = 'rollback' or r.failed_nodes > 0
+            or r.succeeded_nodes > (select count(*) from rollout_nodes where rollout_id = r.id and left_stopped))
      order by r.chain_profile_id, r.target_version, r.node_type, r.node_types, r.created_at desc`.execute(db);
   return new Map(
     chains.map((chain) => {

@@ -5,6 +5,7 @@ import { endHandovers } from './end-handovers.ts';
 import { prefetchNextBatches } from './prefetch-next-batch.ts';
 import { sendStageCommands } from './send-stage-commands.ts';
 import { takeStagingResults } from './staging-results.ts';
+import { followStoppedNodes } from './stopped-nodes.ts';
 
 /**
  * Stages nodes, unstages them when their rollout no longer needs it, and sends prefetches. All state is in the
@@ -16,6 +17,7 @@ export function stagingLoop(db: Database, sources: TargetSources, log: Logger): 
     intervalMs: 1_000,
     run: async (now) => {
       await takeStagingResults(db);
+      await followStoppedNodes(db);
       await sendStageCommands(db, sources, log, now);
       await endHandovers(db, sources);
       await prefetchNextBatches(db, sources, now);

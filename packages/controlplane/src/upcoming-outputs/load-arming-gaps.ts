@@ -5,6 +5,7 @@ import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { type ArmingGap, type ArmingRow, armingGapOf } from '@hoodcloud/domain/upcoming/arming-gap';
 import { sql } from 'kysely';
 import { type Db, databaseNow } from '../db/database.ts';
+import { DOWN_AS } from '../nodes/down-as.ts';
 import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
 import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { unreadyFork } from '../upcoming/live-readiness.ts';
@@ -20,6 +21,7 @@ interface NodeRow {
   readonly name: string;
   readonly heartbeatAt: Date | null;
   readonly height: number | null;
+  readonly isStandby: boolean;
   readonly rows: ArmingRow[] | null;
 }
 
@@ -28,7 +30,7 @@ export async function loadArmingGaps(db: Db, chains: ChainLimits, upgrade: Upcom
   const rollouts = await stagedRollouts(db, upgrade);
   if (rollouts.length === 0) return { gaps: [], startedAt: 0 };
   const { rows: nodes } = await sql<NodeRow>`
-    select n.name, n.last_heartbeat_at as "heartbeatAt", n.height,
+    select n.name, n.last_heartbeat_at as "heartbeatAt", n.height, (${DOWN_AS} = 'standby') is true as "isStandby",
            (select jsonb_agg(jsonb_build_object(
                      'version', r.target_version, 'rolloutStatus', r.status, 'arms', r.activation <> 'rollout',
                      'status', rn.status, 'skipReason', rn.status_reason, 'stageGoal', rn.stage_goal,
@@ -50,7 +52,7 @@ export async function loadArmingGaps(db: Db, chains: ChainLimits, upgrade: Upcom
     const isPast = height === null ? rows.length === 0 : (node.height ?? 0) > height + 1;
     const isThrough = isPast || rows[0]?.skipReason === 'already_at_target';
     const online = !isBack || isOnline(node.heartbeatAt, new Date(now));
-    return armingGapOf({ name: node.name, online, isThrough, rows }, now) ?? [];
+    return armingGapOf({ name: node.name, online, isThrough, isStandby: node.isStandby, rows }, now) ?? [];
   });
   if (gaps.length === 0 && isBack && upgrade.prepared) gaps.push(...(await gapsOnTheWay(db, chains, upgrade)));
   return {

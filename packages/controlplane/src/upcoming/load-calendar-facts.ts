@@ -14,6 +14,7 @@ import type { Db } from '../db/database.ts';
 import type { ChainReaders } from '../manifests/chain-files.ts';
 import type { StoredManifest } from '../manifests/manifest-reader.ts';
 import { planNameOf } from '../rollouts/release/release-spec.ts';
+import { loadUncrossedForks } from '../rollouts/snapshot/load-uncrossed-forks.ts';
 import { readAnnouncements } from './store/announcements.ts';
 import { type EntryRow, storedEntryOf } from './store/entries.ts';
 
@@ -159,6 +160,7 @@ async function withTargets(db: Db, rollouts: readonly RolloutFacts[]): Promise<R
 }
 
 /** The components of the chain's nodes that have not been removed. */
+/** A standby that has yet to sync to a past fork is left out: no release is due on it until it has. */
 export async function loadFleet(db: Db, chain: string): Promise<FleetComponent[]> {
   const { rows } = await sql<FleetComponent>`
     select n.id as "nodeId", n.node_type as "nodeType", c.binary_name as binary, n.platform, n.height,
@@ -170,5 +172,8 @@ export async function loadFleet(db: Db, chain: string): Promise<FleetComponent[]
      where n.chain_profile_id = ${chain} and n.removed_at is null and n.state not in ('terminating', 'terminated')`.execute(
     db,
   );
-  return rows;
+  const waiting = (await loadUncrossedForks(db, chain)).filter(({ isStandby }) => isStandby);
+  return rows.filter(
+    (row) => !waiting.some(({ nodeId, rollout }) => nodeId === row.nodeId && rollout.binary_name === row.binary),
+  );
 }

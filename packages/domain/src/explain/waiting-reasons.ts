@@ -299,6 +299,11 @@ export const WAITING_REASONS = {
     from: 'targets',
     next: 'See why it failed in that rollout, fix the cause, then create a rollout with retry_failed (--retry-failed).',
   },
+  stopped_before_fork: {
+    from: 'targets',
+    next: 'Nothing. If you restore its data from after the fork, first install the release with hoodctl rollout retry.',
+  },
+  fork_not_crossed: { from: 'targets', next: 'Let it cross that fork, then retry it (hoodctl rollout retry).' },
   // finished
   attempt_ended: { from: 'end', next: 'Nothing: it has finished.' },
   left_stopped: { from: 'end', next: 'Start the node yourself when it should run.' },

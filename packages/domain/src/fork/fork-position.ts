@@ -42,6 +42,11 @@ export function hasHalted(position: ForkPosition, wanted: WantedFork, chainHeigh
   return swappedBefore && notice === null && wanted.height !== null && isAt(wanted.height, height, down);
 }
 
+/** Whether the node went down before it came to the fork, so that its data still needs the old binary. */
+export function isDownBeforeFork(position: ForkPosition, fork: Fork): boolean {
+  return position.down && (position.height ?? 0) < fork.height - 1 && !hasHalted(position, fork, null);
+}
+
 /**
  * Whether `announced` is the scheduled height. Rollouts used to be scheduled for the block before, which still works.
  */

@@ -42,6 +42,7 @@ export interface ForkNodeFacts {
   readonly name: string;
   /** Its status in the rollout; null if it is not in it. */
   readonly status: NodeUpgradeStatus | null;
+  readonly statusReason?: string | null;
   readonly stageState: StageState | null;
   /** What its agent was last asked to prepare. */
   readonly stageGoal?: StageGoal | null;
@@ -51,6 +52,8 @@ export interface ForkNodeFacts {
   /** An operator has held it, or pinned it to another version. */
   readonly isHeld?: boolean;
   readonly isSyncing?: boolean;
+  /** It is down, and another node signs in its place. */
+  readonly isStandby?: boolean;
   /** It is a validator in the active set that misses its blocks, or has lost its key. */
   readonly isNotSigning?: boolean;
   /** Another rollout is upgrading it now, such as a patch of the running version. */
@@ -101,6 +104,16 @@ function isLeftOut(status: ForkNodeFacts['status']): status is 'skipped' | null 
   return status === null || status === 'skipped';
 }
 
+/** Whether the rollout has gone on without the node, and left it armed. */
+function isLeftArmed({ statusReason, stageState, stageGoal }: ForkNodeFacts): boolean {
+  return statusReason === 'stopped_before_fork' && stageState === 'armed' && stageGoal === 'armed';
+}
+
+/** Whether the node is a standby that has all it needs, so that nobody waits for it. */
+export function standsBy({ isStandby = false }: ForkNodeFacts, stage: ForkStage): boolean {
+  return isStandby && (stage === 'armed' || stage === 'swapped');
+}
+
 /** Whether the new binary is known to run. An old binary that has halted still shows the votes for its last block. */
 export function runsNewBinary(node: Pick<ForkNodeFacts, 'status' | 'position' | 'runsTarget'>): boolean {
   const { status, position, runsTarget = false } = node;
@@ -116,7 +129,8 @@ export function forkStageOf(node: ForkNodeFacts, moment: ForkMoment): ForkStage 
     if (moment.hasContinued && moment.fork.plan !== null && isBeyondFork(position.height, moment.fork))
       return 'swapped';
     if (runsNewBinary(node) && (isHalted || isDue(moment))) return 'swapped';
-    return isHalted ? 'halted' : 'waiting';
+    if (isHalted) return 'halted';
+    return isLeftArmed(node) ? 'armed' : 'waiting';
   }
   // Ahead of the height, a changed binary can also be a patch of the old version.
   const isPatch = status === 'pending' && stageState !== 'activated' && !node.runsTarget && !isHalted && !isDue(moment);
@@ -142,6 +156,7 @@ export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: For
   // An operator may have repaired it outside the rollout.
   if (hasFailed && !(node.runsTarget && hasCrossed(node, stage, moment.fork))) return 'swap_failed';
   if (!node.online) return 'offline';
+  if (standsBy(node, stage)) return stage === 'armed' ? obstacleToSwap(node) : null;
   const isStuck = hasStoodFor(position, STUCK_AFTER_MS, moment.now);
   if (stage !== 'swapped') {
     const problem = obstacleToSwap(node) ?? troubleBeforeSwap(node, stage, moment, isStuck);
@@ -162,6 +177,7 @@ export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: For
 function obstacleToSwap(node: ForkNodeFacts): ForkProblem | null {
   const { status, stageState, rolloutStatus = 'running' } = node;
   if (isLeftOut(status) && node.runsTarget) return 'installed_early';
+  if (isLeftArmed(node)) return node.stageError ? 'armed_with_error' : null;
   if (isLeftOut(status)) return status === null ? 'not_in_rollout' : 'skipped';
   if (stageState === 'not_ready') return 'staging_failed';
   if (status !== 'pending' || stageState === 'activated') return null;
@@ -203,6 +219,7 @@ const STATES = {
   online: { isReady: true, text: 'is online; the rollout upgrades it at the height' },
   staged: { isReady: true, text: 'has the release; the rollout swaps it at the height' },
   armed: { isReady: true, text: 'is armed and swaps by itself at the height' },
+  standby: { isReady: true, text: 'is a stopped standby and has the release' },
   approaching: { isReady: false, text: 'has not halted for the fork yet' },
   swapping: { isReady: false, text: 'has halted and is being swapped' },
   ahead: { isReady: false, text: 'has the new binary, but the chain is not known to be at the fork' },
@@ -234,6 +251,7 @@ export function nodeReadiness(node: JudgedForkNode, situation: ForkSituation): N
 function stateOf(node: JudgedForkNode, { fork, goal, phase }: ForkSituation): keyof typeof STATES {
   const { stage } = node;
   if (stage === 'halted') return 'swapping';
+  if (standsBy(node, stage) && (stage === 'swapped' || (node.stageGoal ?? 'armed') === 'armed')) return 'standby';
   if (stage === 'swapped') {
     if (node.position.down || node.reading?.answers === false) return 'starting';
     if (phase !== 'after') return phase === 'halted' ? 'swapped' : 'ahead';

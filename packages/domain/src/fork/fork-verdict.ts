@@ -14,6 +14,7 @@ import {
   nodeReadiness,
   problemsText,
   runsNewBinary,
+  standsBy,
 } from './fork-readiness.ts';
 
 export const FORK_VERDICTS = [
@@ -71,10 +72,11 @@ export function evaluateFork(facts: ForkFacts, now: number): ForkState {
   const isNear = chainHeight === null || chainHeight >= fork.height - UNREPORTED_BLOCKS;
   const isReached = (chainHeight ?? 0) >= fork.height || stopped >= (isNear ? 1 : Math.min(2, nodes.length) || 1);
   if (!isReached) return { phase: 'before', chainHeight, nodes, votes: null, verdict: verdictBefore(nodes, facts) };
-  if (moment.hasContinued) return { phase: 'after', chainHeight, nodes, votes: null, verdict: verdictAfter(nodes) };
-  const views = viewsOfVotes(nodes, fork);
+  const needed = nodes.filter((node) => node.problem !== null || !standsBy(node, node.stage));
+  if (moment.hasContinued) return { phase: 'after', chainHeight, nodes, votes: null, verdict: verdictAfter(needed) };
+  const views = viewsOfVotes(needed, fork);
   const votes = median(views, ({ round }) => votedShare(round));
-  const verdict = verdictWhileHalted(nodes, votes?.round ?? null) ?? verdictOnOthers(nodes, views, votes, moment);
+  const verdict = verdictWhileHalted(needed, votes?.round ?? null) ?? verdictOnOthers(needed, views, votes, moment);
   return { phase: 'halted', chainHeight, nodes, votes, verdict };
 }
 

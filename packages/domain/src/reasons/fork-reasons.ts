@@ -32,6 +32,16 @@ export const FORK_REASONS = {
     severity: 'info',
     sentence: 'The chain has reached height {height}. Waiting for {node}, which is at {at}.',
   },
+  stopped_before_fork: {
+    severity: 'info',
+    sentence:
+      'The node was down when its chain crossed the fork. It keeps the old binary, and is swapped when it has synced to the height.',
+  },
+  fork_not_crossed: {
+    severity: 'warning',
+    sentence:
+      'The node has not synced to the fork at height {height} of rollout {rollout}, and needs its present binary to get there.',
+  },
   release_before_fork: {
     severity: 'warning',
     sentence: 'This release belongs to {fork}, and is not installed on a node before then.',

@@ -212,7 +212,7 @@ export const REASONS = {
     sentence: '{failed nodes} failed, more than the limit of {limit}.',
   },
   canary_failed: { severity: 'warning', sentence: 'A canary failed: {node}.' },
-  canary_not_proven: { severity: 'warning', sentence: 'No canary was upgraded, so the release is untested.' },
+  canary_not_proven: { severity: 'warning', sentence: 'No canary has run the release, so it is untested.' },
   canary_unhealthy: { severity: 'warning', sentence: 'A canary is not healthy after its upgrade: {node} is {state}.' },
   all_nodes_ended: {
     severity: 'info',

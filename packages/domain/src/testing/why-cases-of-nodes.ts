@@ -112,6 +112,8 @@ export const NODE_CASES = {
   failed_this_version: leftOut(
     reason('failed_this_version', { version: 'v2.0.0', rollout: 'r0', at: '2026-01-01T00:00:00.000Z' }),
   ),
+  stopped_before_fork: leftOut(reason('stopped_before_fork')),
+  fork_not_crossed: leftOut(reason('fork_not_crossed', { height: 100, rollout: 'r0' })),
   // finished
   attempt_ended: done(null),
   left_stopped: done(reason('left_stopped')),

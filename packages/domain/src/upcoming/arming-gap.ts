@@ -24,6 +24,8 @@ export interface ArmingNode {
   readonly online: boolean;
   /** It is past the height, or needs no rollout to get there. */
   readonly isThrough: boolean;
+  /** It is down, and another node signs in its place. */
+  readonly isStandby?: boolean;
   /** Newest rollout first. */
   readonly rows: readonly ArmingRow[];
 }
@@ -39,12 +41,14 @@ export interface ArmingGap {
 }
 
 /** @returns null if the node will cross with the newest release, or has begun to */
-export function armingGapOf({ name, online, isThrough, rows }: ArmingNode, now: number): ArmingGap | null {
+export function armingGapOf({ name, online, isThrough, isStandby, rows }: ArmingNode, now: number): ArmingGap | null {
   if (isThrough || rows.some(hasBegun)) return null;
   const gap = (text: string, broken?: ArmingRow): ArmingGap => ({
     text: `${name} ${text}`,
     brokeAt: broken ? (broken.changedAt ?? now) : null,
   });
+  if (rows.some((row) => row.skipReason === 'stopped_before_fork' && isReady(row, now)))
+    return isStandby ? null : gap('was down at the fork, and has not synced to it');
   const pending = rows.filter((row) => row.status === 'pending' && !isEndedRollout(row.rolloutStatus));
   // A replacement that has skipped the node leaves it with the earlier release.
   const newest = pending.length === 0 ? undefined : rows.find((row) => !isEndedRollout(row.rolloutStatus));

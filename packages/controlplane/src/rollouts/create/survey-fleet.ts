@@ -1,7 +1,7 @@
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import type { ChainClaim } from '@hoodcloud/domain/fork/chain-claim';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
-import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
+import type { BatchedNode } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { type Db, databaseNow } from '../../db/database.ts';
 import { loadClaim } from '../claim/claim-chain.ts';
 import type { RenderedConfig } from '../snapshot/chain-facts.ts';
@@ -20,7 +20,7 @@ export interface PlannedNode {
   readonly chainProfileId: string;
   /** Null when no version is recorded. */
   readonly version: string | null;
-  readonly scoped: ScopedNode;
+  readonly scoped: BatchedNode;
   readonly eligibility: Eligibility;
 }
 
@@ -77,7 +77,12 @@ async function plannedNodes(db: Db, sources: TargetSources, draft: RolloutDraft,
     name: facts.name,
     chainProfileId: facts.chainProfileId,
     version: facts.version,
-    scoped: { chainProfileId: facts.chainProfileId, nodeType: facts.nodeType, labels: facts.labels },
+    scoped: {
+      chainProfileId: facts.chainProfileId,
+      nodeType: facts.nodeType,
+      labels: facts.labels,
+      downAs: facts.downAs,
+    },
     online: facts.online,
     eligibility:
       eligibility.kind === 'skipped'
@@ -111,6 +116,7 @@ export function targetSpecOf(
     offline_policy: request.offline_policy,
     retry_failed: request.retry_failed,
     activation: request.activation,
+    start_at_height: request.start_at_height ?? null,
     config_changes: configChanges,
     node_ids: request.node_ids ?? null,
   };

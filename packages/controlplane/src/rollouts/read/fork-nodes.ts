@@ -7,6 +7,7 @@ import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { storedReason } from '../../http/views.ts';
+import { DOWN_AS } from '../../nodes/down-as.ts';
 import { HEARTBEAT_MS, isOnline } from '../../nodes/liveness.ts';
 import { PEERS_OF_PART } from '../../nodes/node-readings.ts';
 import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
@@ -146,6 +147,7 @@ async function loadNodesOfClient(
     type: row.node_type,
     version: versionOf.get(row.running_checksum) ?? row.version,
     status: row.status ?? (future.has(row.id) ? 'pending' : null),
+    statusReason: row.status_reason,
     stageState: row.stage_state,
     stageGoal: row.stage_goal,
     stageError: row.stage_error,
@@ -154,6 +156,7 @@ async function loadNodesOfClient(
     isBusy: row.maintenance_owner !== null && row.maintenance_owner !== rollout.id,
     armedWith: armedWith.get(row.id) ?? null,
     votingPower: row.power === null ? null : BigInt(row.power),
+    isStandby: row.down_as === 'standby',
     isSyncing: row.sync_status === 'syncing',
     isNotSigning: row.signing_status === 'not_signing',
     runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),
@@ -211,6 +214,7 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .select(['n.id', 'n.name', 'n.node_type', 'n.sync_status', HEARTBEAT_MS.as('seen_ms'), 'c.running_checksum'])
       .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message'])
       .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error'])
+      .select(DOWN_AS.as('down_as'))
       .select(sql<string | null>`n.signing ->> 'status'`.as('signing_status'))
       .select(sql<string | null>`n.voting_power::text`.as('power'))
       .select(sql<string | null>`coalesce(s.binary_version, c.reported_version)`.as('version'))

@@ -1,9 +1,10 @@
 import { type BatchOrderView, batchOrderSchema } from '@hoodcloud/contracts/http/rollout-options';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
-import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import type { BatchOrder } from '@hoodcloud/domain/rollout/batching/batch-order';
+import type { BatchedNode } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
+import { DOWN_AS } from '../../nodes/down-as.ts';
 
 /** The fields of a request that determine the order of the nodes. */
 export function batchOrderOf(request: CreateRolloutRequest): BatchOrder {
@@ -16,12 +17,12 @@ export function storedBatchOrder(column: unknown): BatchOrderView | null {
   return column === null ? null : batchOrderSchema.parse(column);
 }
 
-/** The node attributes that selectors match on, by node id. */
-export async function scopedNodes(db: Db, nodeIds: readonly string[]): Promise<Map<string, ScopedNode>> {
+/** The node attributes that selectors and batches depend on, by node id. */
+export async function scopedNodes(db: Db, nodeIds: readonly string[]): Promise<Map<string, BatchedNode>> {
   const rows = await db
-    .selectFrom('nodes')
-    .select(['id', 'chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels'])
+    .selectFrom('nodes as n')
+    .select(['id', 'chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels', DOWN_AS.as('downAs')])
     .where('id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .execute();
-  return new Map(rows.map(({ id, ...node }) => [id, node as ScopedNode]));
+  return new Map(rows.map(({ id, ...node }) => [id, node as BatchedNode]));
 }

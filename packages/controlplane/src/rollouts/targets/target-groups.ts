@@ -3,6 +3,7 @@ import { type NamedNodeTypes, nodeTypesOf } from '@hoodcloud/domain/node/node-ty
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
+import { DOWN_AS } from '../../nodes/down-as.ts';
 import { HEARTBEAT_MS } from '../../nodes/liveness.ts';
 
 /** The fields of a rollout that choose its nodes. */
@@ -45,6 +46,7 @@ const SHARED = [
   'quarantined',
   'removed',
   'pinned',
+  'down_as',
 ] as const;
 
 /**
@@ -99,6 +101,7 @@ function selectTargetRows(db: Db, spec: TargetChoice) {
       sql<boolean>`n.quarantined_at is not null`.as('quarantined'),
       sql<boolean>`n.removed_at is not null`.as('removed'),
       sql<boolean>`h.node_id is not null`.as('pinned'),
+      DOWN_AS.as('down_as'),
       HEARTBEAT_MS.as('heartbeat_ms'),
       sql<number>`row_number() over (order by n.name) - 1`.as('place'),
     ]);

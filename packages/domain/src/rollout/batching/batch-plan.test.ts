@@ -149,3 +149,43 @@ describe('several node types', () => {
     );
   });
 });
+
+describe('with nodes that are down', () => {
+  const anyNode = fc.record({
+    chainProfileId: fc.constant('chain'),
+    nodeType: fc.constantFrom('sentry', 'validator'),
+    labels: fc.constant({}),
+    downAs: fc.constantFrom(null, 'standby', 'stopped', 'failed'),
+  });
+  const anyFleet = fc.tuple(anyPlan, fc.array(anyNode, { minLength: 1, maxLength: 6 })).map(([plan, nodes]) => {
+    const facts = new Map(nodes.map((node, index) => [`n${index}`, node]));
+    return { ...plan, nodes: [...facts.keys()], facts };
+  });
+
+  test('a canary runs if any node does, however the canaries are chosen', () => {
+    const anyOrder = fc.constantFrom(
+      null,
+      { canary_node_ids: ['n0'] },
+      { canary_selector: { node_types: ['sentry'] } },
+    );
+    fc.assert(
+      fc.property(anyFleet, anyOrder, (input, order) => {
+        const runs = (id: string) => input.facts.get(id)?.downAs === null;
+        const [canaries = []] = batchesOf({ ...input, strategy: 'canary', order, nodeTypes: null });
+        expect(canaries.some(runs)).toBe(input.nodes.some(runs));
+      }),
+      { seed: 1 },
+    );
+  });
+
+  test('those that stay down come last', () => {
+    fc.assert(
+      fc.property(anyFleet, (input) => {
+        const order = batchesOf({ ...input, strategy: 'rolling' }).flat();
+        const staysDown = order.map((id) => ['standby', 'stopped'].includes(input.facts.get(id)?.downAs ?? ''));
+        expect(staysDown).toEqual(staysDown.toSorted());
+      }),
+      { seed: 1 },
+    );
+  });
+});

@@ -1,3 +1,4 @@
+import { type DownAs, isDownOnPurpose } from '../../node/down-as.ts';
 import { inUpgradeOrder, type NodeTypes, spansNodeTypes } from '../../node/node-types.ts';
 import { covers, type PolicyScope, type ScopedNode } from '../../policy/policy-scope.ts';
 import type { ReasonCode } from '../../reasons/reasons.ts';
@@ -8,6 +9,11 @@ import type { RolloutFacts, RolloutNodeFacts } from '../snapshot/rollout-snapsho
 import { STRATEGIES } from '../strategy/strategies.ts';
 import { type BatchOrder, namedBatchSize, rampSize } from './batch-order.ts';
 import { seededShuffle } from './seeded-random.ts';
+
+export interface BatchedNode extends ScopedNode {
+  /** Null or omitted while it runs. */
+  readonly downAs?: DownAs | null | undefined;
+}
 
 export interface BatchPlanInput {
   readonly strategy: RolloutStrategyName;
@@ -22,7 +28,7 @@ export interface BatchPlanInput {
   /** Null or omitted: only the sizes apply. */
   readonly order?: BatchOrder | null;
   /** The node data that selectors match on; a missing node matches none. Required for selectors and for several types. */
-  readonly facts?: ReadonlyMap<string, ScopedNode>;
+  readonly facts?: ReadonlyMap<string, BatchedNode>;
   /** Omitted for a single type. */
   readonly nodeTypes?: NodeTypes;
 }
@@ -70,7 +76,7 @@ export function plannedBatches(input: BatchPlanInput): PlannedBatch[] {
   if (!inOneBatch && !order?.ramp) requireSize('batch_size', batchSize);
   if (hasCanaries) requireSize('canary_size', canarySize);
   const sorted = [...new Set(nodes)].sort();
-  const ofTypes = byNodeType(input, shuffled ? seededShuffle(sorted, seed) : sorted);
+  const ofTypes = byNodeType(input, stoppedLast(input, shuffled ? seededShuffle(sorted, seed) : sorted));
   const left = new Set(ofTypes.flat());
   if (inOneBatch) return batched([{ source: { kind: 'rest' }, nodeIds: [...left] }]);
   const canaries = hasCanaries ? take(left, canariesOf(input, ofTypes)) : [];
@@ -94,6 +100,12 @@ function batched(batches: readonly PlannedBatch[]): PlannedBatch[] {
   return batches.filter(({ nodeIds }) => nodeIds.length > 0);
 }
 
+/** A standby cannot test a release, and keeps the one that is known to work until the others have. */
+function stoppedLast({ facts }: BatchPlanInput, ids: readonly string[]): string[] {
+  const isStopped = (id: string): boolean => isDownOnPurpose(facts?.get(id)?.downAs);
+  return [...ids.filter((id) => !isStopped(id)), ...ids.filter(isStopped)];
+}
+
 /** The nodes of each type, in the order of the types. */
 function byNodeType({ nodeTypes, facts }: BatchPlanInput, ids: readonly string[]): (readonly string[])[] {
   if (nodeTypes === undefined || !spansNodeTypes(nodeTypes)) return [ids];
@@ -101,14 +113,21 @@ function byNodeType({ nodeTypes, facts }: BatchPlanInput, ids: readonly string[]
   return inUpgradeOrder(ids.map(typeOf), nodeTypes).map((type) => ids.filter((id) => typeOf(id) === type));
 }
 
+/** A node that is down may stay down and prove nothing, so running ones are preferred, or added to those that are listed. */
 function canariesOf(input: BatchPlanInput, ofTypes: readonly (readonly string[])[]): readonly string[] {
   const { order, canarySize } = input;
   const ordered = ofTypes.flat();
   const wanted = new Set(order?.canary_node_ids ?? []);
   const byId = ordered.filter((id) => wanted.has(id));
-  if (byId.length > 0) return byId;
   const fitting = order?.canary_selector === undefined ? [] : selected(input, order.canary_selector, ordered);
-  return (fitting.length > 0 ? fitting : (ofTypes[0] ?? [])).slice(0, canarySize);
+  const runs = (id: string): boolean => !input.facts?.get(id)?.downAs;
+  const pools = [fitting, ...ofTypes];
+  const running = pools
+    .find((ids) => ids.some(runs))
+    ?.filter(runs)
+    .slice(0, canarySize);
+  if (byId.length > 0) return byId.some(runs) ? byId : [...byId, ...(running ?? [])];
+  return running ?? pools.find((ids) => ids.length > 0)?.slice(0, canarySize) ?? [];
 }
 
 function selected({ facts }: BatchPlanInput, selector: PolicyScope, ids: readonly string[]): string[] {

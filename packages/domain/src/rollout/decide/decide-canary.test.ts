@@ -62,6 +62,11 @@ describe('canary', () => {
     expect(reported(decideNext(snapshot, 10_000))).toBe('pause canary_failed');
   });
 
+  test('a canary that was left stopped proves nothing', () => {
+    const nodes = [{ ...ended('a', 'succeeded'), statusReason: 'left_stopped' }, rest];
+    expect(reported(decideNext(aSnapshot({ rollout: canary, nodes }), 10_000))).toBe('pause canary_not_proven');
+  });
+
   test('canaries that were all skipped do not pass', () => {
     const nodes = [aRow('a', { status: 'skipped' }), rest];
     expect(reported(decideNext(aSnapshot({ rollout: canary, nodes }), 10_000))).toBe('pause canary_not_proven');

@@ -101,13 +101,15 @@ function holdBack(
 /** Finishes an upgrade whose nodes are all done, with failures within the threshold, forced or acknowledged. */
 function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
   const skipped = nodes.filter((row) => row.status === 'skipped');
-  const nothingToDo = skipped.every((row) => row.statusReason === 'already_at_target');
+  const nothingToDo = skipped.every(
+    ({ statusReason: why }) => why === 'already_at_target' || why === 'stopped_before_fork',
+  );
   const isHandedOver = ({ statusReason: why }: RolloutNodeFacts): boolean =>
     why === 'release_replaced' || why === 'crossed_with_earlier_release';
   if (skipped.length === nodes.length && skipped.some(isHandedOver)) {
     return { kind: 'finish', status: 'canceled', reason: reason('fork_handed_over') };
   }
-  // Skipping every node is not a success, unless they all ran the target already.
+  // Skipping every node is not a success, unless they all ran the target already or stay armed with it.
   if (skipped.length === nodes.length && !(nodes.length > 0 && nothingToDo)) {
     return { kind: 'finish', status: 'failed', reason: noEligibleTargets(nodes) };
   }

@@ -7,8 +7,11 @@ type Rows = readonly RolloutNodeFacts[];
 /** The most nodes that a message names. The rest are counted. */
 const NAMED_IN_MESSAGE = 10;
 
-/** A node that was skipped for one of these reasons does not need the upgrade. */
+const BEFORE_FORK = ['stopped_before_fork', 'fork_not_crossed'] as const;
+
+/** A node that was skipped for one of these reasons does not need the upgrade, or not yet. */
 const NOT_NEEDED: readonly string[] = [
+  ...BEFORE_FORK,
   'already_at_target',
   'node_type_mismatch',
   'binary_missing',
@@ -59,14 +62,18 @@ function detail(sentences: readonly string[]): Reason['params'] {
 /** How many skipped nodes still need the upgrade, and why they were skipped. */
 function notUpgraded(rows: Rows): Reason['params'] {
   const left = rows.filter((row) => row.status === 'skipped' && needsUpgrade(row.statusReason));
-  if (left.length === 0) return {};
+  const waiting = listed(
+    'Down since before a fork, and left on the binary that syncs to it',
+    rows.filter((row) => BEFORE_FORK.some((code) => code === row.statusReason)),
+  );
+  if (left.length === 0) return detail(waiting);
   const labelOf = ({ statusReason }: RolloutNodeFacts) => SKIP_LABELS[statusReason ?? ''] ?? 'not started';
   const causes = [...new Set(left.map(labelOf))].map((label) => {
     const group = left.filter((row) => labelOf(row) === label);
     return `${group.length} ${label} (${named(group)})`;
   });
   const subject = left.length === 1 ? '1 skipped node still needs' : `${left.length} skipped nodes still need`;
-  return { not_upgraded: left.length, detail: `${subject} the upgrade: ${causes.join(', ')}.` };
+  return { not_upgraded: left.length, ...detail([`${subject} the upgrade: ${causes.join(', ')}.`, ...waiting]) };
 }
 
 /** The reason of an upgrade in which every node has ended. */

@@ -1,4 +1,5 @@
-import { hasStoodFor, isSameHeight } from '../../fork/fork-position.ts';
+import { hasStoodFor, isDownBeforeFork, isSameHeight } from '../../fork/fork-position.ts';
+import { isBeyondFork } from '../../fork/fork-readiness.ts';
 import { knownForkText } from '../../fork/known-fork.ts';
 import { awaitsStage } from '../../fork/staging.ts';
 import { type ChainFacts, expectedAt } from '../../health/chain-height.ts';
@@ -6,7 +7,7 @@ import { isOverridden } from '../../policy/rule-override.ts';
 import { reason } from '../../reasons/reasons.ts';
 import { isoTime } from '../../time/iso-time.ts';
 import { isHaltedForFork, isLeftAtFork } from '../snapshot/availability.ts';
-import type { RolloutFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
+import type { RolloutFacts, RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { type GateContext, type GateVerdict, OPEN, oncePerDecision, type StartGate, wait } from './start-gate.ts';
 
 /** How long the rollout may sleep before it checks the height again, in milliseconds. */
@@ -27,6 +28,7 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
   const { rollout, chain } = snapshot;
   const height = rollout.startAtHeight ?? null;
   if (height === null || purpose !== 'first' || isHaltedForFork(row.nodeId, snapshot)) return OPEN;
+  if (isAskedForWhileDown(row, snapshot)) return OPEN;
   const { bestHeight } = chain;
   if (bestHeight === null) {
     return wait({
@@ -52,10 +54,12 @@ export const scheduledHeight: StartGate = ({ row, purpose }, context) => {
  */
 function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: GateContext): GateVerdict {
   const position = snapshot.fleet.get(nodeId)?.fork;
-  if (position === undefined || position.height === null) return OPEN;
-  if (isLeftAtFork(position, height, snapshot.chain.bestHeight, now)) return OPEN;
-  const params = { node: nodeId, at: position.height, height };
+  if (position === undefined) return OPEN;
+  const params = { node: nodeId, at: position.height ?? 'an unknown height', height };
   const until = now + SLEEP_FOR_LAGGING_NODE_MS;
+  const lagging = wait({ reason: reason('node_before_height', params), until, rule: HEIGHT_RULE });
+  if (position.height === null) return isDownBeforeSwap(nodeId, snapshot) ? lagging : OPEN;
+  if (isLeftAtFork(position, height, snapshot.chain.bestHeight, now)) return OPEN;
   if (position.height > height && snapshot.rollout.activation === 'plan') {
     // A plan can be moved or canceled, so a node past its height has crossed it only if it was swapped there.
     const hasCrossed =
@@ -65,7 +69,20 @@ function untilNodeArrives(nodeId: string, height: number, { snapshot, now }: Gat
   }
   if (position.height >= height && snapshot.rollout.activation !== 'plan') return OPEN;
   if (!pointsToFork(snapshot, height) && hasStoodFor(position, CATCHING_UP_WITHIN_MS, now)) return OPEN;
-  return wait({ reason: reason('node_before_height', params), until, rule: HEIGHT_RULE });
+  return lagging;
+}
+
+function isDownBeforeSwap(nodeId: string, { rollout, fleet }: RolloutSnapshot): boolean {
+  const position = fleet.get(nodeId)?.fork;
+  if (position === undefined || (rollout.activation ?? 'rollout') === 'rollout') return false;
+  return isDownBeforeFork(position, { height: rollout.startAtHeight ?? 0, plan: rollout.forkPlan ?? null });
+}
+
+/** A node that is down cannot report that its data was restored from after the fork. A retry says so in its place. */
+function isAskedForWhileDown({ nodeId, status, stageState }: RolloutNodeFacts, snapshot: RolloutSnapshot): boolean {
+  if (status !== 'skipped' || (stageState ?? 'unstaged') === 'unstaged') return false;
+  const height = snapshot.rollout.startAtHeight ?? 0;
+  return isBeyondFork(snapshot.chain.bestHeight, { height }) && isDownBeforeSwap(nodeId, snapshot);
 }
 
 function pointsToFork({ rollout, chain }: RolloutSnapshot, height: number): boolean {
@@ -90,6 +107,7 @@ export const forkAhead: StartGate = (candidate, context) => {
   const { snapshot, now } = context;
   const fork = snapshot.fleet.get(candidate.row.nodeId)?.awaitedFork;
   if (fork === undefined || candidate.purpose === 'rollback') return OPEN;
+  if (fork.scheduled && isAskedForWhileDown(candidate.row, snapshot)) return OPEN;
   const isHeldByItsHeight =
     fork.scheduled &&
     scheduledHeight(candidate, context).kind === 'wait' &&

@@ -80,7 +80,7 @@ function evaluate(canaries: readonly RolloutNodeFacts[], { snapshot, controls, n
   const unseen = failures.filter((row) => (row.endedAt ?? 0) > acknowledgedAt);
   // Further observation cannot change a failure, so the rollout stops at once.
   if (unseen.length > 0) return { kind: 'stop', reason: failedReason(unseen) };
-  const proven = canaries.filter((row) => row.status === 'succeeded');
+  const proven = canaries.filter((row) => row.status === 'succeeded' && row.statusReason !== 'left_stopped');
   if (proven.length === 0) {
     const acknowledged = controls.resume !== null && acknowledgedAt >= lastEnd(canaries);
     return acknowledged ? GO : { kind: 'stop', reason: reason('canary_not_proven') };

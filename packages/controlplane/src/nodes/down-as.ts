@@ -1,0 +1,23 @@
+import type { DownAs } from '@hoodcloud/domain/node/down-as';
+import { sql } from 'kysely';
+
+const IS_STOPPED = sql`exists (select from node_components own where own.node_id = n.id and not own.active and not own.crashed)`;
+
+/**
+ * The key of a validator that has never signed here is unknown, so any other validator of its chain counts for it. The
+ * other need not be signing just now, because nobody does while a fork halts the chain.
+ */
+const IS_COVERED = sql`exists (
+  select from nodes other
+   where other.chain_profile_id = n.chain_profile_id and other.state in ('healthy', 'syncing', 'degraded', 'maintenance')
+     and other.signing #>> '{signedAs,identity}' = coalesce(other.signing #>> '{keys,identity}', other.signing #>> '{signedAs,identity}')
+     and (n.signing ->> 'signedAs' is null
+          or other.signing #>> '{signedAs,identity}' = nullif(n.signing #>> '{signedAs,identity}', '')))`;
+
+/** The `DownAs` of the node `n`; null unless it is down. */
+export const DOWN_AS = sql<DownAs | null>`case
+  when n.state <> 'down' then null
+  when not exists (select from node_components own where own.node_id = n.id and (own.crashed or not own.active)) then 'failed'
+  when (n.signing ->> 'signedAs' is not null or n.node_type = 'validator' and ${IS_STOPPED}) and ${IS_COVERED} then 'standby'
+  when ${IS_STOPPED} then 'stopped'
+  else 'failed' end`;

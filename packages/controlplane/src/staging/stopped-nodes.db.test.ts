@@ -1,0 +1,175 @@
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { checksumOf } from '@hoodcloud/testkit/rows';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { loadPrecedents } from '../auto-upgrades/load-history.ts';
+import { ArmedChain, FORK, FORK_HEIGHT } from '../testing/automatic/armed-chain.ts';
+import { ApiFixture } from '../testing/http/api-fixture.ts';
+
+let api: ApiFixture;
+beforeAll(async () => {
+  api = await ApiFixture.create();
+});
+beforeEach(() =>
+  sql(`delete from policies; delete from incidents; delete from upcoming_upgrades;
+    update rollout_nodes set stage_command_id = null; delete from agent_commands; delete from rollouts`),
+);
+afterAll(() => api.dispose());
+
+const sql = (text: string, ...values: unknown[]) => api.database.pool.query(text, values);
+const detail = async (id: string) => (await api.call<RolloutDetail>('GET', `/rollouts/${id}`)).body;
+const signed = (identity: string, status: string) => ({
+  signing: JSON.stringify({ status, signedAs: { identity, count: 1 } }),
+});
+
+/** `a` signs with the key K, and `b` is down. */
+async function pair({ crashed = false, key = 'K' as string | null, height = 50 as number | null } = {}) {
+  const down = { state: 'down', ...(key && signed(key, 'not_signing')) } as const;
+  const chain = await ArmedChain.create(api, { a: signed('K', 'signing'), b: down });
+  const [a, b] = chain.nodes.values();
+  await sql(
+    'update node_components set active = false, crashed = $2, running_checksum = null where node_id = $1',
+    b,
+    crashed,
+  );
+  const moveTo = async (block: number) => {
+    await chain.moveTo(block);
+    await sql('update nodes set height = $2 where id = $1', b, height);
+  };
+  await moveTo(FORK_HEIGHT - 100);
+  const succeed = (rollout: string, node = a, leftStopped = false) =>
+    sql(
+      `update rollout_nodes set status = 'succeeded', attempt_count = 1, requested_attempt = 1, ended_at = now(),
+              left_stopped = $3 where rollout_id = $1 and node_id = $2`,
+      rollout,
+      node,
+      leftStopped,
+    );
+  const cross = async (fork: string) => {
+    await succeed(fork);
+    await sql(`update node_config_state set binary_version = 'v2.0.0' where node_id = $1`, a);
+    await sql('update node_components set running_checksum = $2 where node_id = $1', a, checksumOf('b'));
+    await moveTo(FORK_HEIGHT + 10);
+    await chain.settle();
+  };
+  const rowOfB = async (rollout: string) => (await chain.rows(rollout))[1];
+  return { chain, a, b, succeed, cross, rowOfB };
+}
+
+async function crossed() {
+  const scene = await pair();
+  const fork = await scene.chain.start('v2.0.0', 'b', FORK);
+  await scene.cross(fork);
+  return { ...scene, fork };
+}
+
+const KEPT = { status: 'skipped', status_reason: 'stopped_before_fork', stage_state: 'armed', attempt_count: 0 };
+const OFFERED = { offered_at: expect.any(Date) };
+
+describe('a node that is down through a fork', () => {
+  it.each([
+    ['a stopped standby', {}],
+    ['a failed primary whose key signs elsewhere', { crashed: true }],
+    ['a standby that was never seen running', { key: null, height: null }],
+  ])('as %s, stays armed, and holds up neither the fork nor the next patch', async (_, layout) => {
+    const { chain, cross, rowOfB } = await pair(layout);
+    await chain.govern('b');
+    const [fork = ''] = await chain.rolloutIds();
+    expect.soft((await detail(fork)).fork?.verdict.code).toBe('ready');
+    expect.soft(await chain.incidents(300_000)).toEqual([]);
+
+    await cross(fork);
+    expect(await rowOfB(fork)).toMatchObject(KEPT);
+    const ended = await detail(fork);
+    expect(ended).toMatchObject({ status: 'completed', fork: { verdict: { code: 'continued' } } });
+    expect(ended.status_reason?.sentence).toMatch(/Down since before a fork.*: b\./);
+    expect(await chain.incidents(300_000)).toEqual([]);
+    expect((await sql('select state from upcoming_upgrades')).rows).toEqual([{ state: 'done' }]);
+
+    const patch = await chain.start('v2.0.1', 'c');
+    expect(await chain.rows(patch)).toMatchObject([OFFERED, { status: 'skipped', status_reason: 'fork_not_crossed' }]);
+    expect(await rowOfB(fork)).toMatchObject(KEPT);
+  });
+
+  it.each([true, false])('is a problem if nothing signs in its place (crashed: %s)', async (crashed) => {
+    const { chain, cross, rowOfB } = await pair({ crashed, key: 'other' });
+    await chain.govern('b');
+    const [fork = ''] = await chain.rolloutIds();
+    expect((await detail(fork)).fork?.verdict.code).toBe('not_ready');
+    await cross(fork);
+    expect(await rowOfB(fork)).toMatchObject(KEPT);
+    expect((await detail(fork)).fork?.verdict.code).toBe('own_nodes_broken');
+    expect((await sql('select state from upcoming_upgrades')).rows).not.toEqual([{ state: 'done' }]);
+    expect(await chain.incidents(300_000)).toEqual([expect.stringMatching(/^critical: /)]);
+  });
+
+  it('is armed again before its arming expires, and checked once it has swapped', async () => {
+    const { chain, fork, rowOfB } = await crossed();
+    chain.armings.length = 0;
+    await sql(`update rollout_nodes set stage_changed_at = now() - interval '7 hours'`);
+    await chain.settle();
+    expect(chain.armings).toEqual(['b v2.0.0']);
+    await chain.swap(fork, 'b');
+    await chain.settle();
+    expect(await rowOfB(fork)).toMatchObject({ ...OFFERED, stage_state: 'activated' });
+  });
+
+  it('gets no later release while it catches up, and is upgraded if it halts without swapping', async () => {
+    const { chain, b, fork, rowOfB } = await crossed();
+    await sql('update node_components set active = true where node_id = $1', b);
+    await sql(`update nodes set state = 'syncing' where id = $1`, b);
+    expect(await rowOfB(await chain.start('v2.0.1', 'c'))).toMatchObject({ status_reason: 'fork_not_crossed' });
+    await sql('update nodes set height = $2 where id = $1', b, FORK_HEIGHT - 1);
+    await sql(`update node_components set halt_height = $2, halt_plan = 'v2' where node_id = $1`, b, FORK_HEIGHT);
+    await chain.settle();
+    expect(await rowOfB(fork)).toMatchObject(OFFERED);
+  });
+
+  it('gets the release at once by a retry, for data that was restored from after the fork', async () => {
+    const { chain, b, fork, rowOfB } = await crossed();
+    await chain.control(fork, `nodes/${b}/retry`);
+    expect(await rowOfB(fork)).toMatchObject(OFFERED);
+  });
+
+  it('gets no later release after a skip either, and a retry then arms it again', async () => {
+    const { chain, b, cross, rowOfB } = await pair();
+    const fork = await chain.start('v2.0.0', 'b', FORK);
+    await api.call('POST', `/rollouts/${fork}/nodes/${b}/skip`, { reason: 'a standby' });
+    await cross(fork);
+    expect(await rowOfB(fork)).toMatchObject({ stage_state: 'unstaged' });
+    expect(await rowOfB(await chain.start('v2.0.1', 'c'))).toMatchObject({ status_reason: 'fork_not_crossed' });
+    await chain.control(fork, `nodes/${b}/retry`);
+    expect(await rowOfB(fork)).toMatchObject(KEPT);
+  });
+
+  it('is disarmed and patched like any other once it was taken past the fork by hand', async () => {
+    const { chain, fork, rowOfB } = await crossed();
+    await chain.moveTo(FORK_HEIGHT + 20);
+    expect(await rowOfB(await chain.start('v2.0.1', 'c'))).toMatchObject({ status: 'pending' });
+    expect(await rowOfB(fork)).toMatchObject({ stage_state: 'unstaged' });
+  });
+});
+
+describe('a patch', () => {
+  it('does not have a stopped node as its only canary, even if that one is named', async () => {
+    const { chain, b } = await pair();
+    await chain.write('v1.0.1', 'c');
+    const request = { chain_profile_id: chain.id, node_type: 'validator', upgrade_id: 'v1.0.1', strategy: 'canary' };
+    const { body } = await api.call<RolloutDetail>('POST', '/rollouts', { ...request, canary_node_ids: [b] });
+    await chain.control(body.id, 'start');
+    expect(await chain.rows(body.id)).toMatchObject([{ batch_index: 0 }, { batch_index: 0 }]);
+  });
+
+  it.each([
+    [false, expect.any(Number)],
+    [true, null],
+  ])('counts for other chains only by the nodes that ran it (all stopped: %s)', async (allStopped, completedAt) => {
+    const { chain, a, b, succeed } = await pair();
+    const patch = await chain.start('v1.0.1', 'c');
+    await succeed(patch, a, allStopped);
+    await succeed(patch, b, true);
+    await chain.settle();
+    const upgrade = { binary_name: 'cometbft', version: 'v1.0.1' } as Parameters<typeof loadPrecedents>[1];
+    const precedents = await loadPrecedents(api.database.db, upgrade, [chain.id], undefined);
+    expect(precedents.get(chain.id)).toEqual({ completedAt, troubled: false });
+  });
+});
