@@ -3,6 +3,7 @@ import type { Handover, OtherRow } from '@hoodcloud/domain/fork/handover';
 import {
   ARMED_FOR_MS,
   goalToSend,
+  isKeptArmed,
   isRestarting,
   type StagedRollout,
   type StagedRow,
@@ -26,6 +27,7 @@ import { selectArtifactKind, targetArtifacts } from '../rollouts/release/target-
 import { commandBudgetMs, loadCommandSettings, upgradePayload } from '../rollouts/release/upgrade-command.ts';
 import { loadForksOfNodes } from '../rollouts/snapshot/load-fork-positions.ts';
 import { loadOtherRows } from '../rollouts/snapshot/load-other-rows.ts';
+import { loadUncrossedForks } from '../rollouts/snapshot/load-uncrossed-forks.ts';
 import { isTrustedRelease } from '../rollouts/snapshot/trusted-release.ts';
 import { type RolloutRow, shareRollout } from '../rollouts/store/rollout-row.ts';
 import { noteStageCommand, writeStageResult } from '../rollouts/store/staging-state.ts';
@@ -86,7 +88,8 @@ async function sendForRollout(
   const otherRows = isActive ? await loadOtherRows(tx, rollout) : new Map<string, OtherRow[]>();
   if (otherRows.size > 0) await followPatches(tx, rollout);
   const setsHaltHeight = releaseSpecOf(rollout).halt_config !== undefined;
-  const arms = activatesOnHost && facts.status === 'running';
+  const awaiting = await awaitingFork(tx, rollout, nodes);
+  const arms = activatesOnHost && (facts.status === 'running' || awaiting.size > 0);
   const gates = arms || setsHaltHeight ? await loadArmingGates(tx, sources.chains, rollout, now) : null;
   let downloading = nodes.filter((node) => node.has_open_command && node.stage_goal !== 'unstaged').length;
   let isBusy = nodes.some((node) => isRestarting(factsOf(node, now, gates)));
@@ -96,7 +99,7 @@ async function sendForRollout(
     const others = node.status === 'pending' ? otherRows.get(node.node_id) : undefined;
     const handover = others ? await handOverNode(tx, rollout, node, others) : FREE;
     if (handover.kind !== 'free') continue;
-    const row = factsOf(node, now, gates);
+    const row = { ...factsOf(node, now, gates), awaitsFork: awaiting.has(node.node_id) };
     let goal = goalToSend(facts, row, now.getTime());
     // A host holds one release, so staging without arming would disarm the earlier one.
     if (handover.earlier && goal === 'staged') continue;
@@ -114,6 +117,15 @@ async function sendForRollout(
     reported += 1;
   }
   return reported;
+}
+
+/** The ids of the skipped nodes that stay armed until they reach the fork. */
+async function awaitingFork(tx: Db, rollout: RolloutRow, nodes: readonly StagedNode[]): Promise<Set<string>> {
+  const kept = nodes.filter((node) => isKeptArmed({ statusReason: node.status_reason, stageGoal: node.stage_goal }));
+  if (kept.length === 0) return new Set();
+  const uncrossed = await loadUncrossedForks(tx, rollout.chain_profile_id);
+  const behind = new Set(uncrossed.flatMap((one) => (one.rollout.id === rollout.id ? [one.nodeId] : [])));
+  return new Set(kept.map(({ node_id }) => node_id).filter((id) => behind.has(id)));
 }
 
 /** Whether the rollout of another client is restarting a node of the chain for a halt height. */

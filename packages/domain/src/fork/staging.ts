@@ -52,14 +52,32 @@ export interface StagedRow {
   readonly online: boolean;
   /** No hold or time rule prevents arming its agent (`mayArm`). */
   readonly mayArm: boolean;
+  /** It `isKeptArmed`, and has not crossed the fork in another way. */
+  readonly awaitsFork?: boolean;
+}
+
+/** Whether a node was skipped only because it was down at the fork, so that it keeps the release beyond the rollout's end. */
+export function isKeptArmed({
+  statusReason,
+  stageGoal,
+}: {
+  readonly statusReason: string | null;
+  readonly stageGoal: StageGoal | null;
+}): boolean {
+  if (statusReason === 'retry_by_operator') return stageGoal === 'armed' || stageGoal === 'staged';
+  return statusReason === 'stopped_before_fork';
 }
 
 /** What a node should have staged now; null when there is nothing to send because its own attempt takes over. */
 export function stageGoal(
   rollout: StagedRollout,
-  row: Pick<StagedRow, 'status' | 'stageGoal' | 'mayArm'>,
+  row: Pick<StagedRow, 'status' | 'stageGoal' | 'mayArm' | 'awaitsFork'>,
 ): StageGoal | null {
   if (row.status !== 'pending' && row.status !== 'skipped') return null;
+  if (row.awaitsFork) {
+    const status = rollout.status === 'completed' ? 'running' : rollout.status;
+    return stageGoal({ ...rollout, status }, { ...row, status: 'pending', awaitsFork: false });
+  }
   const isOff = isEndedRollout(rollout.status) || rollout.direction === 'rollback' || row.status === 'skipped';
   if (isOff || !rollout.stage) return row.stageGoal === null ? null : 'unstaged';
   if (rollout.status === 'pending') return 'staged'; // A component of a staged group is armed only at its turn.

@@ -62,6 +62,8 @@ export interface NodeEligibilityFacts extends Admission, NodePresence {
    * How the component's latest upgrade to the target version failed in another rollout; null or omitted if it did not.
    */
   readonly failedVersion?: FailedVersion | null;
+  /** An earlier fork that its data has yet to reach; omitted if there is none. */
+  readonly uncrossedFork?: { readonly height: number; readonly rollout: string } | undefined;
   /** An operator's pin on the component; null or omitted if there is none. */
   readonly pin?: NodePin | null;
 }
@@ -145,6 +147,7 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
   if (pinned) return pinned;
   const features = missingFeatures(target.capabilities ?? [], node.capabilities ?? []);
   if (features !== null) return reason('agent_outdated', { features });
+  if (node.uncrossedFork) return reason('fork_not_crossed', node.uncrossedFork);
   if (node.failedBefore) return reason('earlier_component_failed', { binary: node.failedBefore });
   if (node.failedVersion && !target.retryFailed) {
     const { rolloutId, at } = node.failedVersion;

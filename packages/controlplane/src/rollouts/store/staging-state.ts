@@ -16,7 +16,8 @@ export async function noteUnsolicitedResult(tx: Db, nodeId: string, result: Comm
     update rollout_nodes
        set stage_state = ${swapped ? sql`'activated'` : sql`stage_state`},
            stage_error = ${result.errorMessage || null}, stage_changed_at = clock_timestamp(), updated_at = now()
-     where node_id = ${nodeId} and status = 'pending' and stage_state in ('staged', 'armed')
+     where node_id = ${nodeId} and stage_state in ('staged', 'armed')
+       and (status = 'pending' or status = 'skipped' and status_reason in ('stopped_before_fork', 'retry_by_operator'))
        and rollout_id || '.' || node_id || '.' || (attempt_count + 1) = ${result.attemptId}
     returning rollout_id`.execute(tx);
   for (const { rollout_id } of rows) await wakeRollout(tx, rollout_id);

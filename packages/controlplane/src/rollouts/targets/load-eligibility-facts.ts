@@ -1,13 +1,14 @@
 import type { ActivationMode } from '@hoodcloud/domain/fork/staging';
 import type { ComponentFacts, FailedVersion, NodeEligibilityFacts } from '@hoodcloud/domain/node/eligibility';
 import { isReconnecting } from '@hoodcloud/domain/node/silence';
-import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { isSameVersion, type VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import type { InstalledFrom } from '@hoodcloud/domain/release/target-artifact';
+import type { BatchedNode } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { loadPins } from '../../nodes/node-holds.ts';
+import { loadUncrossedForks } from '../snapshot/load-uncrossed-forks.ts';
 import { loadTargetGroups, selectTargets, type TargetChoice, type TargetGroup } from './target-groups.ts';
 
 /** A rollout, as far as the facts of its nodes depend on it. */
@@ -15,10 +16,11 @@ export interface FactsQuery extends TargetChoice {
   readonly id: string;
   readonly target_version: string;
   readonly activation?: ActivationMode;
+  readonly start_at_height?: number | null;
 }
 
 /** What `evaluateEligibility` needs to know of a node, and what a plan shows of it. */
-export interface TargetFacts extends NodeEligibilityFacts, ScopedNode {
+export interface TargetFacts extends NodeEligibilityFacts, BatchedNode {
   readonly name: string;
   /** Null when no version is recorded. */
   readonly version: string | null;
@@ -40,6 +42,7 @@ export async function loadEligibilityFacts(
   const pinned = groups.flatMap((group) => (group.pinned ? group.ids : []));
   const pins = pinned.length === 0 ? null : await loadPins(db, query.binary_name, pinned);
   const failedVersions = await loadFailedVersions(db, query, scheme);
+  const uncrossed = await loadEarlierForks(db, query);
   const clock = new Date(now);
   const countsFrom = await silenceCountsFrom(db, clock);
   const nodes = new Array<TargetFacts>(groups.reduce((count, { ids }) => count + ids.length, 0));
@@ -70,11 +73,25 @@ export async function loadEligibilityFacts(
         component: componentFacts(group, at),
         failedBefore: failedBefore.get(nodeId) ?? null,
         failedVersion: failedVersions.get(nodeId) ?? null,
+        downAs: group.down_as ?? undefined,
+        uncrossedFork: uncrossed.get(nodeId),
         pin: pins?.get(nodeId) ?? null,
       };
     }
   }
   return nodes;
+}
+
+/** By node: the first fork that it has yet to reach, unless the rollout is for that fork. */
+async function loadEarlierForks(db: Db, query: FactsQuery): Promise<Map<string, TargetFacts['uncrossedFork']>> {
+  const forks = new Map<string, TargetFacts['uncrossedFork']>();
+  for (const { nodeId, rollout } of await loadUncrossedForks(db, query.chain_profile_id)) {
+    const height = rollout.start_at_height ?? 0;
+    const isEarlier = height + 1 < (query.start_at_height ?? Number.POSITIVE_INFINITY);
+    if (isEarlier && rollout.binary_name === query.binary_name && !forks.has(nodeId))
+      forks.set(nodeId, { height, rollout: rollout.id });
+  }
+  return forks;
 }
 
 /** By node: the earlier component of the rollout's group that failed on it. Skipped components do not count. */
