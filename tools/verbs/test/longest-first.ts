@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The files that take longest in their tier, by the part of the name before the first dot. */
 const LONGEST = [
-  ...['sdk-good-upgrades', 'sdk-jailing'],
+  ...['failover-systemd', 'failover-docker', 'sdk-good-upgrades', 'sdk-jailing'],
   ...['sdk-forks', 'quorum', 'upgrade-from-release', 'sdk-fork', 'live-chain', 'controls'],
   ...['sdk-signing', 'bad-input', 'faults', 'health'],
   ...['docker-adapter', 'systemd-adapter'],

@@ -1,0 +1,157 @@
+import { height } from '@hoodcloud/testkit/chains/cometbft-rpc';
+import type { SdkRelease } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
+import { FORKD_ON_HOST, setPauseAfter } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
+import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
+import { until } from '@hoodcloud/testkit/until';
+import { expect } from 'vitest';
+import type { FleetNode } from '../cometbft-fleet.ts';
+import { ROLES } from '../stack/control-plane.ts';
+import {
+  armFork,
+  blocksWithEvidence,
+  crossFork,
+  rollOut,
+  type StandbyPair,
+  type StartedRollout,
+  untilRollout,
+  untilSigns,
+  untilSignsOnChain,
+  untilStatus,
+} from './standby-pair.ts';
+
+const { home } = FORKD_ON_HOST;
+const TOGETHER = ['--strategy', 'rolling', '--batch-size', '2'];
+const FAULT_FILE = '/var/lib/fault-reached';
+
+/** A node writes to its databases as soon as it starts. */
+const dataOf = (host: Host) => host.sh(`find ${home}/data -type f -printf '%p %s %T@\\n' | sort`);
+
+/** A validator whose key has moved to its standby. Each step ends by checking, from outside, that it has one signer. */
+export class Failover {
+  readonly #pair: StandbyPair;
+  readonly #primary: FleetNode;
+  readonly #standby: FleetNode;
+  readonly #dataOfPrimary: string;
+
+  private constructor(pair: StandbyPair, primary: FleetNode, standby: FleetNode, dataOfPrimary: string) {
+    this.#pair = pair;
+    this.#primary = primary;
+    this.#standby = standby;
+    this.#dataOfPrimary = dataOfPrimary;
+  }
+
+  /** Crashes the primary, copies its key and signing state to the stopped standby, and starts that. */
+  static async perform(pair: StandbyPair, primary: FleetNode, standby: FleetNode): Promise<Failover> {
+    await pair.runtime.crash(primary.host);
+    // From now on it would vote against the blocks that the standby signs, so that a start leaves evidence.
+    await setPauseAfter(primary.host, 0);
+    await setPauseAfter(standby.host, null);
+    for (const file of [`${home}/config/priv_validator_key.json`, `${home}/data/priv_validator_state.json`]) {
+      await standby.host.writeFile(file, await primary.host.readFile(file), 0o600);
+      await standby.host.must('chown', `--reference=${home}`, file);
+    }
+    const failover = new Failover(pair, primary, standby, await dataOf(primary.host));
+    await pair.runtime.start(standby.host);
+    await failover.#expectOneSigner();
+    return failover;
+  }
+
+  async patchAndRollBack(build: SdkRelease, version: string): Promise<void> {
+    const before = await this.#installed();
+    const patch = await rollOut(this.#pair, build, version, {}, '--strategy', 'canary');
+    const { rowOf } = await untilStatus(this.#pair, patch, 'completed');
+    expect(rowOf(this.#standby)).toMatchObject({ status: 'succeeded', batch_index: 0 });
+    expect(rowOf(this.#primary)).toMatchObject({ status: 'succeeded', left_stopped: true });
+    expect(await this.#installed()).toEqual([patch.checksum, patch.checksum]);
+    await this.#expectOneSigner();
+    await this.#rollBack(patch, before);
+  }
+
+  /** With this release a node opens its databases and then exits. */
+  async failPatch(build: SdkRelease, version: string): Promise<void> {
+    const before = await this.#installed();
+    const edit = { path: `${home}/config/config.toml`, set: { 'p2p.laddr': 'tcp://0.0.0.0:99999' } };
+    const patch = await rollOut(this.#pair, build, version, { config_edits: [edit] }, ...TOGETHER);
+    const { rowOf } = await untilRollout(this.#pair, patch, 'to stop', ({ status }) => status !== 'running');
+    expect(rowOf(this.#standby)).toMatchObject({ upgrade_phase: 'ROLLED_BACK' });
+    await this.#expectOneSigner();
+    await this.#rollBack(patch, before);
+  }
+
+  /** Cuts the power of these nodes' hosts between the installation of a patch and the start. */
+  async rebootInPatch(build: SdkRelease, version: string, nodes: readonly FleetNode[]): Promise<void> {
+    for (const { host } of nodes) {
+      await host.writeFile(
+        AGENT_ON_HOST.environment,
+        `HOODCLOUD_FAULT=after:install_artifact\nHOODCLOUD_FAULT_FILE=${FAULT_FILE}\n`,
+      );
+      await host.sh(`rm -f ${FAULT_FILE}; systemctl restart ${AGENT_ON_HOST.unit}`);
+    }
+    const patch = await rollOut(this.#pair, build, version, {}, ...TOGETHER);
+    await Promise.all(
+      nodes.map(async ({ host }) => {
+        await until(`${host.name} to have installed ${version}`, () => host.readFile(FAULT_FILE));
+        await host.kill();
+        await host.boot();
+      }),
+    );
+    await untilStatus(this.#pair, patch, 'completed');
+    expect(await this.#installed()).toEqual([patch.checksum, patch.checksum]);
+    await this.#expectOneSigner();
+  }
+
+  /** The primary's data is from before the fork, so it keeps its binary through the fork and the next patch. */
+  async forkWithoutControlPlane(build: SdkRelease, plan: string): Promise<StartedRollout> {
+    const pair = this.#pair;
+    const [old] = await this.#installed();
+    const fork = await armFork(pair, build, plan);
+    await pair.plane.killRoles(...ROLES);
+    await crossFork(pair, build, plan);
+    await untilSignsOnChain(pair, this.#standby);
+    expect(await this.#installed()).toEqual([old, fork.checksum]);
+    await pair.plane.startRoles(...ROLES);
+    const { rowOf } = await untilStatus(pair, fork, 'completed');
+    expect(rowOf(this.#primary)).toMatchObject({ status: 'skipped', staged: { state: 'armed' } });
+    await this.#expectOneSigner();
+
+    const patch = await rollOut(pair, build, `${build}.0.1`, {}, ...TOGETHER);
+    await untilStatus(pair, patch, 'completed');
+    expect(await this.#installed()).toEqual([old, patch.checksum]);
+    await this.#expectOneSigner();
+    return fork;
+  }
+
+  /** Shows that the checks can fail: a primary that is started by hand trips both. It ends the validator. */
+  async expectSecondSignerIsSeen(): Promise<void> {
+    const from = await height(this.#pair.other.validator.rpcUrl);
+    await this.#pair.runtime.start(this.#primary.host);
+    await until('evidence', async () => (await blocksWithEvidence(this.#pair, from)).length > 0);
+    expect(await dataOf(this.#primary.host)).not.toBe(this.#dataOfPrimary);
+  }
+
+  async #rollBack(rollout: StartedRollout, before: readonly string[]): Promise<void> {
+    await this.#pair.plane.hoodctl.does('rollout', 'rollback', rollout.id, '--reason', 'a test');
+    await untilStatus(this.#pair, rollout, 'rolled_back');
+    expect(await this.#installed()).toEqual(before);
+    await this.#expectOneSigner();
+  }
+
+  #installed(): Promise<string[]> {
+    return Promise.all([this.#primary, this.#standby].map(({ host }) => this.#pair.runtime.installed(host)));
+  }
+
+  async #expectOneSigner(): Promise<void> {
+    // If it has run, the validator may be tombstoned, and waiting for a signature would only hide why.
+    expect(await dataOf(this.#primary.host), 'the old primary has run').toBe(this.#dataOfPrimary);
+    await untilSigns(this.#pair, this.#standby);
+    expect(await dataOf(this.#primary.host), 'the old primary has run').toBe(this.#dataOfPrimary);
+    expect(await blocksWithEvidence(this.#pair)).toEqual([]);
+  }
+}
+
+/** Waits until a fork's rollout, which has ended, has upgraded the node after all. */
+export async function untilCrossedLate(pair: StandbyPair, fork: StartedRollout, node: FleetNode): Promise<void> {
+  await untilRollout(pair, fork, `to succeed on ${node.host.name}`, ({ rowOf }) => rowOf(node)?.status === 'succeeded');
+  expect(await pair.runtime.installed(node.host)).toBe(fork.checksum);
+}
