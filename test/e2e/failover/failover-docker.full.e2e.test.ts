@@ -18,7 +18,7 @@ describe.skipIf(!dockerAvailable())('a validator under Docker that has failed ov
   describe('with the crashed container left in place, has one signer', () => {
     it('through a patch and its rollback', () => failover.patchAndRollBack('v1', 'v1.0.2'));
     it('through a failed patch', () => failover.failPatch('v1', 'v1.0.3'));
-    it('through a reboot in a patch', () => failover.rebootInPatch('v1', 'v1.0.4', [pair.a, pair.b]));
+    it('through a reboot in a patch', () => failover.rebootInPatch('v1', 'v1.0.4'));
     it('through a fork without the control plane, and the next patch', async () => {
       fork = await failover.forkWithoutControlPlane('v2', 'V2 Lambda');
     });

@@ -79,8 +79,9 @@ export class Failover {
     await this.#rollBack(patch, before);
   }
 
-  /** Cuts the power of these nodes' hosts between the installation of a patch and the start. */
-  async rebootInPatch(build: SdkRelease, version: string, nodes: readonly FleetNode[]): Promise<void> {
+  /** Cuts the power of both hosts between the installation of a patch and the start. */
+  async rebootInPatch(build: SdkRelease, version: string): Promise<void> {
+    const nodes = [this.#primary, this.#standby];
     for (const { host } of nodes) {
       await host.writeFile(
         AGENT_ON_HOST.environment,
@@ -125,7 +126,7 @@ export class Failover {
   /** Shows that the checks can fail: a primary that is started by hand trips both. It ends the validator. */
   async expectSecondSignerIsSeen(): Promise<void> {
     const from = await height(this.#pair.other.validator.rpcUrl);
-    await this.#pair.runtime.start(this.#primary.host);
+    await this.#primary.host.must('node', AGENT_ON_HOST.program, 'start-node', 'forkd', '--force');
     await until('evidence', async () => (await blocksWithEvidence(this.#pair, from)).length > 0);
     expect(await dataOf(this.#primary.host)).not.toBe(this.#dataOfPrimary);
   }

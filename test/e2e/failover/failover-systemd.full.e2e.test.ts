@@ -22,8 +22,7 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
   describe('with the failed unit left enabled, has one signer', () => {
     it('through a patch and its rollback', () => failover.patchAndRollBack('v1', 'v1.0.2'));
     it('through a failed patch', () => failover.failPatch('v1', 'v1.0.3'));
-    // At a boot of the other host, systemd itself would start the enabled unit.
-    it('through a reboot in a patch', () => failover.rebootInPatch('v1', 'v1.0.4', [pair.b]));
+    it('through a reboot in a patch', () => failover.rebootInPatch('v1', 'v1.0.4'));
     it('through a fork without the control plane, and the next patch', async () => {
       fork = await failover.forkWithoutControlPlane('v2', 'V2 Lambda');
     });
@@ -41,7 +40,7 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
 
     it('through a patch and its rollback', () => failover.patchAndRollBack('v2', 'v2.0.2'));
     it('through a failed patch', () => failover.failPatch('v2', 'v2.0.3'));
-    it('through a reboot in a patch', () => failover.rebootInPatch('v2', 'v2.0.4', [pair.a, pair.b]));
+    it('through a reboot in a patch', () => failover.rebootInPatch('v2', 'v2.0.4'));
     it('through a fork without the control plane, and the next patch', async () => {
       fork = await failover.forkWithoutControlPlane('v4', 'v4');
     });

@@ -9,6 +9,7 @@ import { imageHere } from '@hoodcloud/testkit/docker-lab/image-pull';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
+import { until } from '@hoodcloud/testkit/until';
 import type { FleetNode } from '../cometbft-fleet.ts';
 import type { OfferedVersion } from '../stack/real-chain.ts';
 
@@ -44,7 +45,9 @@ export function underSystemd(artifacts: ArtifactServer): NodeRuntime {
       await installForkd(host, validator, path);
       await host.sh(`printf ${version} >>${binary}`);
     },
-    start: (host) => host.must('systemctl', 'enable', '--now', unit),
+    // The agent keeps the unit from starting until it hears that the key's other node has stopped.
+    start: (host) =>
+      until(`${host.name} to start`, () => host.sh(`systemctl enable --now ${unit}; systemctl is-active ${unit}`)),
     stop: (host) => host.must('systemctl', 'stop', unit),
     crash: async (host) => {
       await host.writeFile(dropIn, '[Service]\nRestart=no\n');

@@ -26,20 +26,24 @@ import { type NodeRuntime, underDocker, underSystemd } from './node-runtimes.ts'
 
 const { home, unit, binary, planFile } = FORKD_ON_HOST;
 
-/** Two nodes of one validator, beside another operator's validator that has enough stake to make blocks alone. */
+/**
+ * Two nodes of one validator, beside two other validators that make blocks without it. A single one would often commit
+ * a block before ours had seen it.
+ */
 export interface StandbyPair {
   /** It has the validator's key at first. */
   readonly a: FleetNode;
   readonly b: FleetNode;
+  /** The first of the other validators. */
   readonly other: FleetNode;
-  /** The chain as the other validator sees it. */
+  /** The chain as the other validators see it. */
   readonly chain: SdkChain;
   readonly runtime: NodeRuntime;
   readonly plane: ControlPlane;
   dispose(): Promise<void>;
 }
 
-/** Starts the three nodes on v1.0.0. */
+/** Starts the four nodes on v1.0.0. */
 export async function startStandbyPair(prefix: string, runtimeType: 'systemd' | 'docker'): Promise<StandbyPair> {
   const undo: (() => unknown)[] = [];
   const dispose = async () => {
@@ -51,11 +55,11 @@ export async function startStandbyPair(prefix: string, runtimeType: 'systemd' | 
     undo.push(() => rm(folder, { recursive: true, force: true }));
     const lab = await createLab();
     undo.push(() => lab.clean());
-    const hosts = await Promise.all(['other', 'a', 'b'].map((name) => lab.up(`${prefix}-${name}`)));
-    const places = hosts.map(({ name, ip }, index) => ({ name, host: ip, ...DEFAULT_PORTS, follower: index === 2 }));
+    const hosts = await Promise.all(['x', 'y', 'a', 'b'].map((name) => lab.up(`${prefix}-${name}`)));
+    const places = hosts.map(({ name, ip }, index) => ({ name, host: ip, ...DEFAULT_PORTS, follower: index === 3 }));
     const network = await SdkNetwork.create(v1.path, folder, places, { commitTimeoutMs: 1_000 });
     const nodes = hosts.map((host, index) => ({ host, validator: network.validators[index] }));
-    const [other, a, b] = nodes as [FleetNode, FleetNode, FleetNode];
+    const [other, second, a, b] = nodes as [FleetNode, FleetNode, FleetNode, FleetNode];
 
     const artifacts = await ArtifactServer.listen(lab.controlAddress);
     const registry = new TestRegistry({ folder: join(folder, 'registry'), listenAt: lab.controlAddress });
@@ -63,9 +67,11 @@ export async function startStandbyPair(prefix: string, runtimeType: 'systemd' | 
     if (runtimeType === 'docker') await registry.start();
     const runtime = runtimeType === 'docker' ? underDocker(lab, registry) : underSystemd(artifacts);
     const first = await runtime.publish('v1.0.0', v1.path);
-    await installForkd(other.host, other.validator, v1.path);
+    const chain = new SdkChain([other, second], network);
+    for (const { host, validator } of chain.nodes) await installForkd(host, validator, v1.path);
     await Promise.all([a, b].map((node) => runtime.install(node, first, v1.path)));
-    await Promise.all([other.host.must('systemctl', 'start', unit), runtime.start(a.host), runtime.start(b.host)]);
+    await chain.onEveryHost((host) => host.must('systemctl', 'start', unit));
+    await Promise.all([runtime.start(a.host), runtime.start(b.host)]);
 
     const programs = await bundlePrograms();
     undo.push(() => programs.dispose());
@@ -73,12 +79,12 @@ export async function startStandbyPair(prefix: string, runtimeType: 'systemd' | 
     undo.push(() => stores.dispose());
     const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
     undo.push(() => plane.dispose());
-    const profile = { id: CHAIN, binary: 'forkd', runtimeType, health: {}, fields: PRESET_PROFILE };
+    const fields = { ...PRESET_PROFILE, health: { health_wait_seconds: 12, stable_seconds: 2 } };
+    const profile = { id: CHAIN, binary: 'forkd', runtimeType, health: {}, fields };
     await writeRealChain(plane.configDir, profile, first, []);
 
-    const chain = new SdkChain([other], network);
     await chain.untilHeight(2);
-    await network.changeStake(other.host.name, 800_000_000);
+    await chain.onEveryHost((host) => network.changeStake(host.name, 400_000_000));
     const pair = { a, b, other, chain, runtime, plane, dispose };
     await Promise.all([a, b].map((node) => joinNode(pair, node, lab.controlAddress)));
     await untilSigns(pair, a);
@@ -197,7 +203,7 @@ export async function untilStatus(
     ({ status, direction }) => status !== 'running' && (direction === 'rollback') === (wanted === 'rolled_back'),
   );
   if (seen.status === wanted) return seen;
-  const rows = JSON.stringify([pair.a, pair.b].map(seen.rowOf));
+  const rows = JSON.stringify([pair.a, pair.b].map((node) => seen.rowOf(node)?.why));
   throw new Error(`${rollout.version} is ${seen.status}: ${seen.status_reason?.sentence} ${rows}`);
 }
 
@@ -209,14 +215,11 @@ export async function armFork(pair: StandbyPair, build: SdkRelease, plan: string
   return rollout;
 }
 
-/** Lets the chain run into the fork, where the other operator swaps by hand. */
-export async function crossFork(
-  { chain, other: { host } }: StandbyPair,
-  build: SdkRelease,
-  plan: string,
-): Promise<void> {
-  await host.writeFile(binary, await readFile((await ensureSdkReleases([build]))[build].path), 0o755);
+/** Lets the chain run into the fork, where the other operators swap by hand. */
+export async function crossFork({ chain }: StandbyPair, build: SdkRelease, plan: string): Promise<void> {
+  const content = await readFile((await ensureSdkReleases([build]))[build].path);
+  await chain.onEveryHost((host) => host.writeFile(binary, content, 0o755));
   await chain.resume();
-  await until('the halt', async () => (await host.readFile(planFile)).includes(plan));
-  await host.must('systemctl', 'restart', unit);
+  await chain.onEveryHost((host) => until('the halt', async () => (await host.readFile(planFile)).includes(plan)));
+  await chain.onEveryHost((host) => host.must('systemctl', 'restart', unit));
 }
