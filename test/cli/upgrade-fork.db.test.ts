@@ -41,7 +41,7 @@ it('promises neither a rollback nor readiness when it arms a fork', async () => 
   await rig.api.writeConfig(`${chain}/profile.yaml`, JSON.stringify(profile));
   const { code, out, err } = await rig.hoodctl(upgrade(chain, 'v2.0.0', ...FORK, '--yes'));
   expect(code, out + err).toBe(0);
-  expect(out).toContain('double_sign_check_height');
+  expect(out).not.toContain('double_sign_check_height');
   expect(out).not.toMatch(/Declare such an upgrade|A rollback assumes/);
   expect(out).toContain('The fork is not ready until every host has verified the release');
   expect((await rig.hoodctl(['rollout', 'status', 'latest'])).out).not.toContain('A rollback assumes');

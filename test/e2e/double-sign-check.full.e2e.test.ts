@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CHAIN } from './cometbft-chain-files.ts';
 import { runningSha256 } from './cometbft-fleet.ts';
 import { type LiveFleet, startLiveFleet } from './live-fleet.ts';
-import { writeRuntime } from './stack/real-chain.ts';
 
 const VALIDATOR_CONFIG = `${COMETBFT_ON_HOST.home}/config/config.toml`;
 
@@ -16,14 +15,13 @@ describe.skipIf(!hostsAvailable())('a validator that exits until signing is safe
   let fleet: LiveFleet;
 
   beforeAll(async () => {
-    // It runs for 5 s before it finds its own signatures, so a start must be stable for longer than that.
-    const health = { health_wait_seconds: 6, stable_seconds: 15 };
+    const health = { health_wait_seconds: 6, stable_seconds: 10 };
     fleet = await startLiveFleet(['alpha', 'bravo', 'charlie', 'delta'], { health });
   }, 600_000);
   afterAll(() => fleet?.dispose());
 
-  it('is upgraded, because its restarts are tolerated', { timeout: 600_000 }, async () => {
-    const { hoodctl, configDir } = fleet.plane;
+  it('is upgraded, without any setting for its restarts', { timeout: 600_000 }, async () => {
+    const { hoodctl } = fleet.plane;
     const node = fleet.nodes.at(-1);
     if (node === undefined) throw new Error('there is no fleet');
     const { host, validator } = node;
@@ -31,11 +29,6 @@ describe.skipIf(!hostsAvailable())('a validator that exits until signing is safe
       (await signers(validator.rpcUrl, (await height(validator.rpcUrl)) - 1)).has(validator.address);
     await until('the validator to sign', signs);
     await host.sh(`sed -i 's/^double_sign_check_height = .*/double_sign_check_height = 10/' ${VALIDATOR_CONFIG}`);
-    await writeRuntime(
-      configDir,
-      { id: CHAIN, runtimeType: 'systemd' },
-      { start_seconds: 180, tolerated_restarts: 30 },
-    );
 
     const words = ['--chain', CHAIN, '--type', 'validator', '--upgrade', 'v0.38.21', '--strategy', 'rolling'];
     const { code } = await hoodctl.run('rollout', 'create', ...words, '--node', host.name, '--start', '--watch');

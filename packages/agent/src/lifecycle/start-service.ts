@@ -2,6 +2,7 @@ import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../errors/agent-error.ts';
+import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
 import { keepDown } from './keep-down.ts';
 import type { ManagedService } from './managed-service.ts';
 import { type Start, type StartBudgets, startFailed, watchNode } from './watch-node.ts';
@@ -15,6 +16,7 @@ export interface StartRequest extends Pick<Start, 'budgets' | 'before' | 'onProg
   readonly purpose: Purpose;
   /** For a start by hand: the operator knows better than the ban. */
   readonly force?: boolean;
+  readonly doubleSignCheck?: DoubleSignCheck | undefined;
   /** The checksum that must run; null accepts any. */
   readonly wanted: string | null;
 }
@@ -33,11 +35,15 @@ export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
  * @throws AgentError `start_failed` | `wrong_artifact_running` | `duplicate_key`, and what the runtime throws
  */
 export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
+  await (applies('run_intent', request.purpose) ? awaitRules(service) : takeOver(service, request));
+  return pastDoubleSignCheck(service, request, () => tryStart(service, request));
+}
+
+async function tryStart(service: ManagedService, request: StartRequest): Promise<StartResult> {
   const { runtime } = service.parts;
   const { purpose, wanted, budgets } = request;
   const { startMs, stableMs, toleratedRestarts } = budgets;
   const isAutomatic = applies('run_intent', purpose);
-  await (isAutomatic ? awaitRules(service) : takeOver(service, request));
   const signal = timeoutSignal(startMs);
   let hasRun = false;
   const onRunning = (): void => {

@@ -96,7 +96,7 @@ function timeoutCause({ crashed, runningChecksum }: RuntimeStatus, { startMs, st
   return `none of its processes ran the binary at install_path within ${startMs / 1000} s: check its start command, or raise start_seconds in the chain's runtime.yaml`;
 }
 
-export async function startFailed({ runtime }: Start, cause: string): Promise<AgentError> {
+export async function startFailed({ runtime }: Pick<Start, 'runtime'>, cause: string): Promise<AgentError> {
   // An unreadable log must not hide the cause.
   const lines = await runtime.logTail(LOG_LINES).catch(() => []);
   // systemd's own lines name the unit and come last, but say only that it failed.

@@ -53,7 +53,7 @@ export const chainRuntimeSchema = z.strictObject({
         .optional()
         .describe(
           'Restarts allowed within `start_seconds`, for nodes that exit until it is safe ' +
-            "to sign, as with CometBFT's `double_sign_check_height`. Default: 0.",
+            "to sign. CometBFT's `double_sign_check_height` needs none. Default: 0.",
         ),
     })
     .default({})

@@ -245,7 +245,7 @@ export interface StartOptions {
   readonly stableMs: number;
   /**
    * How many restarts by the runtime are allowed before the start fails; default 0. The stable time restarts after
-   * each. For nodes that exit until a chain condition holds (CometBFT's `double_sign_check_height`).
+   * each. For nodes that exit until a chain condition holds.
    */
   readonly toleratedRestarts?: number;
   /** If the signal aborts while the service is `activating`, resolve and leave it running instead of failing. */

@@ -113,3 +113,39 @@ it('is not done while the service is held, though somebody has started the wante
   host.held = true;
   expect(await startNode.isAlreadyDone(params)).toBe(false);
 });
+
+describe('a validator with double_sign_check_height', () => {
+  /** It outlasts its stable time, and exits when it leaves block sync. */
+  async function exitsSaying(lines: string[]) {
+    const isInConsensus = async () => {
+      const line = lines.shift();
+      if (line !== undefined) Object.assign(host, { process: null, log: [line] });
+      return true;
+    };
+    const { host, params } = oldRuns({ doubleSignCheck: { blocks: async () => 10, isInConsensus } });
+    await stopNode.execute(params);
+    return { host, params };
+  }
+  const FOUND = 'panic: Failed to start consensus state: found signature from the same key';
+
+  it('is started again until it has passed the check, with no restart tolerated', async () => {
+    const { host, params } = await exitsSaying([FOUND]);
+    await startNode.execute(params);
+    expect(host.journal.filter((line) => line === `start ${NEW}`)).toHaveLength(2);
+    expect(host.process?.checksum).toBe(NEW);
+  });
+
+  it('fails by any other exit', async () => {
+    const { params } = await exitsSaying(['panic: wrong app hash']);
+    await expect(startNode.execute(params)).rejects.toMatchObject({ code: 'start_failed' });
+  });
+
+  it('stays down, also in the undo, if its signatures do not end', async () => {
+    const { host, params } = await exitsSaying([FOUND]);
+    params.service.parts.now = () => (host.log.includes(FOUND) ? 3_600_000 : 0);
+    await expect(startNode.execute(params)).rejects.toThrow('another node signs with its key');
+    await startNode.compensate(params);
+    await stopNode.compensate(params);
+    expect(host.process).toBeNull();
+  });
+});

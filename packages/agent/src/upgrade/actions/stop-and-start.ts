@@ -2,7 +2,7 @@ import { whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../../errors/agent-error.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
 import { isFailedAndDisabled, requireRestartable, stopService } from '../../lifecycle/stop-service.ts';
-import type { ActionParams, Findings, UpgradeAction } from '../executor/action.ts';
+import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { LOCK_WAIT_MS, lockInstaller, requireStopConditions, waitOutStop } from './stop-conditions.ts';
 import { requireWantedChecksum } from './wanted-checksum.ts';
 
@@ -45,7 +45,7 @@ export const stopNode: UpgradeAction = {
     const { state, held } = await runtime.status();
     return state === 'stopped' && held && !(await service.stored()).isFenced;
   },
-  check: describeRestart,
+  check: async (params) => ({ notes: [...(await stayDownNotes(params)), ...(await signCheckNotes(params))] }),
   precondition: requireStopConditions,
   execute: (params) => stopService(params.service, params),
   compensate: async (params) => {
@@ -61,8 +61,16 @@ export const stopNode: UpgradeAction = {
   undoneLast: true,
 };
 
-/** Tells the plan about a node that will stay down. */
-async function describeRestart({ service, runtime, budgets, purpose }: ActionParams): Promise<Findings> {
+async function signCheckNotes({ doubleSignCheck, before }: ActionParams): Promise<string[]> {
+  const blocks = (await doubleSignCheck?.blocks(before.mainPid)) ?? 0;
+  if (blocks === 0) return [];
+  return [
+    `With its double_sign_check_height, a validator signs again only after ${blocks} blocks without it. Set that to 0 first if the chain cannot make blocks without this node.`,
+  ];
+}
+
+/** @throws AgentError if the node must not be restarted at all */
+async function stayDownNotes({ service, runtime, budgets, purpose }: ActionParams): Promise<string[]> {
   await requireRestartable(service, 'named', budgets.stableMs);
   const { intent, status } = await service.peek();
   const { ban, isValidator } = service;
@@ -71,8 +79,8 @@ async function describeRestart({ service, runtime, budgets, purpose }: ActionPar
   const why = whyDown(
     ban ? { state: 'duplicate_key', detail: ban.holder } : isDisabled ? { state: 'disabled' } : intent,
   );
-  if (why === null || (purpose === 'arming' && ban === null && intent.state === 'exited')) return {};
-  return { notes: [`${runtime.serviceName()} gets the files and stays down, because ${why}.`] };
+  if (why === null || (purpose === 'arming' && ban === null && intent.state === 'exited')) return [];
+  return [`${runtime.serviceName()} gets the files and stays down, because ${why}.`];
 }
 
 /** If the node was already down before the upgrade, the undo does not fail when it stays down. */

@@ -133,6 +133,7 @@ export async function paramsOfAttempt(
     runtime: component.runtime,
     service: serviceOf(environment, component),
     ifDown: record.undoes === undefined ? request.ifDown : 'named', // a local rollback shows the start in its preview
+    doubleSignCheck: component.doubleSignCheck,
     probes: component.probes,
     validatorKeys: component.validatorKeys,
     hostDifferences: component.hostDifferences,

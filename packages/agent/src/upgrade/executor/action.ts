@@ -3,6 +3,7 @@ import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
+import type { DoubleSignCheck } from '../../lifecycle/double-sign-check.ts';
 import type { ManagedService } from '../../lifecycle/managed-service.ts';
 import type { IfDown } from '../../lifecycle/stop-service.ts';
 import type { StartBudgets } from '../../lifecycle/watch-node.ts';
@@ -80,6 +81,7 @@ export interface ActionParams {
   readonly runtime: RuntimeAdapter;
   readonly service: ManagedService;
   readonly ifDown: IfDown;
+  readonly doubleSignCheck?: DoubleSignCheck | undefined;
   readonly artifact: WantedArtifact;
   readonly configFiles: readonly ConfigFileToWrite[];
   readonly driftPolicy: 'fail' | 'overwrite';
@@ -186,6 +188,7 @@ export interface Component {
   readonly checkpoints?: Checkpoints;
   /** `backup_dir`, which takes the place of the data directory for backups. */
   readonly backupHome?: string | undefined;
+  readonly doubleSignCheck?: DoubleSignCheck | undefined;
   /** Absent where nothing reads the node, as in a local rollback. */
   readonly probes?: ComponentProbes;
   readonly validatorKeys?: ActionParams['validatorKeys'];

@@ -1,4 +1,3 @@
-import { DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
 import { sdkChain } from '../cosmos-recognition.ts';
 import { cosmosSdk } from '../cosmos-sdk/preset.ts';
 import type { Preset, Recognition } from '../preset.ts';
@@ -20,7 +19,6 @@ const celestiaApp: Preset = {
   hazards: [
     'The binary contains earlier application versions and switches by itself. ' +
       'Install it before the upgrade height, as an ordinary rollout and not as a fork.',
-    DOUBLE_SIGN_CHECK,
   ],
 };
 

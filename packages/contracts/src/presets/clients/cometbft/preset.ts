@@ -1,10 +1,6 @@
 import { COMETBFT } from '../cosmos-recognition.ts';
 import { NODE_TYPES, type Preset, type Recognition } from '../preset.ts';
 
-export const DOUBLE_SIGN_CHECK =
-  'A validator with double_sign_check_height above 0 exits until that many blocks have passed. ' +
-  'Set budgets.tolerated_restarts and budgets.start_seconds for it.';
-
 /** It reads the RPC port, which is on by default. Metrics are off by default, and their names differ by version. */
 export const cometbft: Preset = {
   title: 'CometBFT',
@@ -73,7 +69,7 @@ export const cometbft: Preset = {
     // After v1.0.1, the project went on with v0.39.
     versions: { retired: ['1.0', '2.0'] },
   },
-  hazards: [DOUBLE_SIGN_CHECK],
+  hazards: [],
 };
 
 export const presets = { cometbft } as const;

@@ -1,4 +1,4 @@
-import { cometbft, DOUBLE_SIGN_CHECK } from '../cometbft/preset.ts';
+import { cometbft } from '../cometbft/preset.ts';
 import { sdkChain } from '../cosmos-recognition.ts';
 import type { Preset, Recognition } from '../preset.ts';
 
@@ -15,7 +15,7 @@ export const cosmosSdk: Preset = {
   budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
   releases: {},
   has_governance: true,
-  hazards: [UNDECLARED_FORK, DOUBLE_SIGN_CHECK],
+  hazards: [UNDECLARED_FORK],
 };
 
 export const presets = { 'cosmos-sdk': cosmosSdk } as const;

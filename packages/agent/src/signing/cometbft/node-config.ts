@@ -1,0 +1,66 @@
+import { readFile, stat } from 'node:fs/promises';
+import { dirname, isAbsolute, join } from 'node:path';
+import { optionValues } from '../../discovery/commands/arguments.ts';
+
+const MAX_FILE_BYTES = 1 << 20;
+/** In a container, an init process and a script may stand above the node. */
+const WRAPPERS = 3;
+
+interface Invocation {
+  readonly args: readonly string[];
+  readonly environment: readonly string[];
+}
+
+/** A node's config.toml, and what overrides it. */
+interface NodeConfig {
+  readonly toml: string;
+  /** A setting from its arguments or variables. */
+  readonly given: (name: string) => string | undefined;
+  /** Where the agent finds a path that the config names. */
+  readonly pathOf: (file: string) => string;
+}
+
+/** Null if it cannot be read. Never rejects. */
+export async function readNodeConfig(pid: number | null, dataDir?: string): Promise<NodeConfig | null> {
+  const { args, environment } = await invocationOf(pid, WRAPPERS);
+  // Each chain gives its variables a prefix of its own.
+  const given = (name: string): string[] => [
+    ...optionValues(args, name).flatMap((value) => value ?? []),
+    ...environment.flatMap(
+      (line) => new RegExp(`^\\w+${name.toUpperCase().replaceAll('.', '_')}=(.+)`).exec(line)?.[1] ?? [],
+    ),
+  ];
+  // A container's paths are not the host's.
+  const asItSees = (path: string): string =>
+    pid === null ? path : `/proc/${pid}/${isAbsolute(path) ? 'root' : 'cwd'}/${path}`;
+  const homes = [...given('home').map(asItSees), ...(dataDir === undefined ? [] : [dataDir, dirname(dataDir)])];
+  for (const home of homes) {
+    const toml = (await readSmall(`${home}/config/config.toml`))?.toString();
+    if (toml === undefined) continue;
+    return {
+      toml,
+      given: (name) => given(name)[0],
+      pathOf: (file) => (isAbsolute(file) ? asItSees(file) : `${home}/${file}`),
+    };
+  }
+  return null;
+}
+
+/** The arguments and variables of a process and its descendants, whose own take precedence. */
+async function invocationOf(pid: number | null, depth: number): Promise<Invocation> {
+  if (pid === null) return { args: [], environment: [] };
+  const words = async (file: string, separator: string): Promise<string[]> =>
+    (await readSmall(join('/proc', String(pid), file)))?.toString().split(separator).slice(0, -1) ?? [];
+  const children = depth === 0 ? [] : await words(`task/${pid}/children`, ' ');
+  const below = await Promise.all(children.map((child) => invocationOf(Number(child), depth - 1)));
+  return {
+    args: [...(await words('cmdline', '\0')), ...below.flatMap(({ args }) => args)],
+    environment: [...below.flatMap(({ environment }) => environment), ...(await words('environ', '\0'))],
+  };
+}
+
+/** Null unless it is a small regular file that can be read. A pipe, as some vaults provide, is the node's to read. */
+export async function readSmall(path: string): Promise<Buffer | null> {
+  const found = await stat(path).catch(() => null);
+  return found?.isFile() && found.size <= MAX_FILE_BYTES ? readFile(path).catch(() => null) : null;
+}
