@@ -1,4 +1,4 @@
-import { UPGRADE_ACTIONS } from '@hoodcloud/agent/upgrade/actions/action-list';
+import { UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Adapter } from './runtimes.ts';
 
 /** The faults that can hit the agent or its host during an upgrade. */
@@ -25,7 +25,7 @@ export interface CrashCell {
   readonly release: 'good' | 'bad' | 'recalled';
 }
 
-const ACTIONS = UPGRADE_ACTIONS.map(({ name }) => name);
+const ACTIONS = [...UPGRADE_ACTION_NAMES];
 const UNDONE = [...ACTIONS.filter((name) => name !== 'stop_node').toReversed(), 'stop_node'];
 
 /** Before, in the middle of and after each of the eight steps, and around the writing of the outcome. */

@@ -1,5 +1,5 @@
 import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
-import { shouldRun, stateAtStop, withState } from '@hoodcloud/domain/guards/run-intent';
+import { type StopOccasion, shouldRun, stateAtStop, whyDown, withState } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../errors/agent-error.ts';
 import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
@@ -49,7 +49,16 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: S
   await service.parts.intent.write({ ...withState(intent, state, service.parts.now()), isFenced: undefined });
 }
 
-export function isFailedAndDisabled({ state, crashed, autostart }: RuntimeStatus): boolean {
+/** Why a node that is stopped now would not be started again; null if it would. Changes nothing. */
+export async function whyStaysDown(service: ManagedService, kind: StopOccasion['kind']): Promise<string | null> {
+  const { ban, isValidator } = service;
+  if (ban !== null) return whyDown({ state: 'duplicate_key', detail: ban.holder });
+  const { intent, status } = await service.peek();
+  const isDisabledValidator = isValidator && isFailedAndDisabled(status);
+  return whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator }) });
+}
+
+function isFailedAndDisabled({ state, crashed, autostart }: RuntimeStatus): boolean {
   return state === 'stopped' && crashed === true && autostart === 'disabled';
 }
 

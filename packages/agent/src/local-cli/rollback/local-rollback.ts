@@ -4,6 +4,7 @@ import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import type { Component } from '../../upgrade/executor/action.ts';
 import type { ExecutionProgress } from '../../upgrade/executor/executor.ts';
 import type { AttemptStore } from '../../upgrade/record/attempt-store.ts';
+import { serviceOf } from '../../upgrade/record/service-of.ts';
 import type { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { type GoBack, planRollback, type RollbackPlan } from './rollback-plan.ts';
 import { describeRollback, type RollbackPreview } from './rollback-preview.ts';
@@ -45,7 +46,7 @@ export class LocalRollback {
     this.#options.requireOther?.(binaryName);
     const component = this.#options.handler.component(binaryName);
     const plan = await this.#plan(component, wanted);
-    return describeRollback(plan, component, await this.#records(component));
+    return describeRollback(plan, component, serviceOf(this.#options, component), await this.#records(component));
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { HookPoint } from '@hoodcloud/domain/state/vendor-hook';
-import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
+import type { ManagedService } from '../../lifecycle/managed-service.ts';
+import { whyStaysDown } from '../../lifecycle/stop-service.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import type { Component } from '../../upgrade/executor/action.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
@@ -37,6 +38,7 @@ export interface Version {
 export async function describeRollback(
   plan: RollbackPlan,
   component: Component,
+  managed: ManagedService,
   records: readonly AttemptRecord[],
 ): Promise<RollbackPreview> {
   const { record } = plan;
@@ -45,7 +47,8 @@ export async function describeRollback(
   const version = (checksum: string | null): Version => ({ checksum, version: names.get(checksum ?? '') ?? null });
   const target = plan.kind === 'finish' ? payloadOf(record).artifact?.checksum : record.before.installedChecksum;
   const configs = configPaths(plan);
-  const willRun = plan.kind === 'go_back' ? isMeantToRun(status) : record.before.wantedRunning;
+  const whyDown = await whyStaysDown(managed, plan.kind === 'go_back' ? 'attempt' : 'undo');
+  const willRun = whyDown === null;
   const { hooks = [], lasting = [] } = plan.kind === 'go_back' ? plan : {};
   const hooksAt = (point: HookPoint): string[] =>
     hooks
@@ -78,7 +81,7 @@ export async function describeRollback(
       `restore ${component.binaryName} as it was before the attempt`,
       ...configs.map((path) => `restore ${path}, or remove it if it did not exist`),
       ...hooksAt('after_install'),
-      willRun ? `start ${service} and check that it stays up` : `leave ${service} stopped, as it was before`,
+      willRun ? `start ${service} and check that it stays up` : `leave ${service} stopped, because ${whyDown}`,
       ...(willRun ? hooksAt('after_health') : []),
       ...lasting.map(
         ({ name, undo }) =>

@@ -1,11 +1,11 @@
 import type { RuntimeAdapter, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
-import { UPGRADE_ACTIONS } from '../../upgrade/actions/action-list.ts';
 import { findBeforeState } from '../../upgrade/attempt/begin-attempt.ts';
 import type { ActionBudgets } from '../../upgrade/executor/action.ts';
 import { type AttemptFailure, newProgress } from '../../upgrade/executor/attempt-progress.ts';
 import { type ExecutionOutcome, execute } from '../../upgrade/executor/executor.ts';
 import { DEFAULT_BUDGETS } from '../../upgrade/record/upgrade-request.ts';
 import { servicesInMemory } from '../fake/service-in-memory.ts';
+import { UPGRADE_ACTIONS } from './upgrade-actions.ts';
 
 /** Runs one upgrade of a binary, including any undo, without keeping a record. */
 export async function runUpgrade(

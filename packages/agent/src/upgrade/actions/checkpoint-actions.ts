@@ -25,27 +25,30 @@ interface Attempt {
   readonly policy: RequestedCheckpoint;
 }
 
-/** Adds the steps that save an upgrade's chain data, or restore it in a rollback. They work alike under every runtime. */
-export function withCheckpoint(
-  actions: readonly UpgradeAction[],
+interface CheckpointSteps {
+  /** Runs while the node does. */
+  readonly prepare: readonly UpgradeAction[];
+  /** Runs between the stop and the install. */
+  readonly apply: readonly UpgradeAction[];
+  /** Makes a step that changes the data rely on the checkpoint for its undo. */
+  readonly guard: (action: UpgradeAction) => UpgradeAction;
+}
+
+/** The steps that save an upgrade's chain data, or restore it in a rollback. They work alike under every runtime. */
+export function checkpointSteps(
   { checkpoints }: Component,
   record: AttemptRecord,
   { checkpoint: policy }: UpgradeRequest,
-  preparedAfter: 'verify_artifact' | 'stop_node' = 'verify_artifact',
-): readonly UpgradeAction[] {
-  if (policy === null || checkpoints === undefined) return actions;
+): CheckpointSteps {
+  if (policy === null || checkpoints === undefined) return { prepare: [], apply: [], guard: (action) => action };
   const attempt = { checkpoints, record, policy };
-  const [beforeStop, afterStop] =
-    policy.restores === null ? savingSteps(attempt) : restoringSteps(attempt, policy.restores);
-  return actions.flatMap((action) => {
-    if (action.name === preparedAfter) return [action, beforeStop];
-    if (action.name === 'install_artifact') return [afterStop, action];
-    if (policy.restores !== null)
-      return [
-        hookPointOf(action.name) === 'before_install' ? undoingMigration(action, attempt, policy.restores) : action,
-      ];
-    return [runsNewRelease(action) ? guarded(action, attempt) : action];
-  });
+  const { restores } = policy;
+  const [prepare, apply] = restores === null ? savingSteps(attempt) : restoringSteps(attempt, restores);
+  const guard = (action: UpgradeAction): UpgradeAction => {
+    if (restores === null) return runsNewRelease(action) ? guarded(action, attempt) : action;
+    return hookPointOf(action.name) === 'before_install' ? undoingMigration(action, attempt, restores) : action;
+  };
+  return { prepare: [prepare], apply: [apply], guard };
 }
 
 /** Whether a wrong `data_dir` would defeat the checkpoint. Most rollbacks can do without theirs. */

@@ -12,7 +12,7 @@ import type { UpgradeRequest } from '../record/upgrade-request.ts';
 const MARGIN_MS = 60_000;
 const REPORT_EVERY_MS = 5_000;
 
-interface Attempt {
+export interface Attempt {
   readonly component: Component;
   readonly record: AttemptRecord;
   readonly request: UpgradeRequest;
@@ -20,24 +20,24 @@ interface Attempt {
   readonly now: () => number;
 }
 
-/**
- * Lets a validator wait for the moment at which its restart costs least. The step comes
- * before the duty checks, whose answer must still hold at the stop.
- */
-export function withChosenMoment(actions: readonly UpgradeAction[], attempt: Attempt): readonly UpgradeAction[] {
+/** Lets a validator wait for the moment at which its restart costs least. */
+export function momentSteps(attempt: Attempt): UpgradeAction[] {
   const { component, record, request } = attempt;
   const isLater = ({ name }: Pick<UpgradeAction, 'name'>): boolean =>
     name === 'stop_node' || hookPointOf(name) === 'duty';
-  if (!applies('signing_moment', request.purpose) || record.progress.steps.some(isLater)) return actions;
+  if (!applies('signing_moment', request.purpose) || record.progress.steps.some(isLater)) return [];
   const wait = request.healthProbes && component.momentWait?.(request.healthProbes.probes);
-  if (!wait) return actions;
-  return actions.toSpliced(actions.findIndex(isLater), 0, {
-    name: 'choose_moment',
-    timeoutMs: () => LONGEST_MOMENT_WAIT_MS + MARGIN_MS,
-    isAlreadyDone: async ({ runtime, before }) => before.crashed === true || (await runtime.status()).mainPid === null,
-    execute: (params) => waitAtMost(wait, params, attempt),
-    compensate: async () => undefined, // waiting changes nothing
-  });
+  if (!wait) return [];
+  return [
+    {
+      name: 'choose_moment',
+      timeoutMs: () => LONGEST_MOMENT_WAIT_MS + MARGIN_MS,
+      isAlreadyDone: async ({ runtime, before }) =>
+        before.crashed === true || (await runtime.status()).mainPid === null,
+      execute: (params) => waitAtMost(wait, params, attempt),
+      compensate: async () => undefined, // waiting changes nothing
+    },
+  ];
 }
 
 /** Never rejects, because any moment will do if no better one can be found. */

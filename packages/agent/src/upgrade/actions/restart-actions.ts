@@ -1,9 +1,7 @@
-import { hookPointOf, type VendorHook } from '@hoodcloud/domain/state/vendor-hook';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import type { BeforeState, UpgradeAction } from '../executor/action.ts';
 import type { AttemptRecord, KeyChange } from '../record/attempt-record.ts';
-import { actionsWith } from './action-list.ts';
 import { readDocument } from './edited-configs.ts';
 
 /** A node that is down only gets the key, which it reads at its next start. */
@@ -11,28 +9,11 @@ export function needsRestart({ mainPid, crashed, wantedRunning }: BeforeState): 
   return wantedRunning && mainPid !== null && !crashed;
 }
 
-/**
- * The actions of an attempt that changes one key and keeps the release. The key is written before the stop, so that a
- * file that cannot be written costs no restart.
- */
-export function restartActions(
-  record: AttemptRecord,
-  change: KeyChange,
-  hooks: readonly VendorHook[],
-): readonly UpgradeAction[] {
-  const write = writeKey(record, change);
-  if (!needsRestart(record.before)) return [write];
-  return actionsWith(hooks).flatMap((action) => {
-    if (action.name === 'stop_node') return [write, action];
-    return action.name === 'start_node' || hookPointOf(action.name) !== null ? [action] : [];
-  });
-}
-
 export function reachedStop({ progress }: AttemptRecord): boolean {
   return progress.steps.some(({ name }) => name === 'stop_node');
 }
 
-function writeKey(record: AttemptRecord, { path, edit, previous, outlastsUndo }: KeyChange): UpgradeAction {
+export function writeKey(record: AttemptRecord, { path, edit, previous, outlastsUndo }: KeyChange): UpgradeAction {
   const write = async (runtime: RuntimeAdapter, keys: FileEdit['keys']): Promise<void> => {
     const document = await readDocument(runtime, path, edit);
     const edited = document.edit(keys);

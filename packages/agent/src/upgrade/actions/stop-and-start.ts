@@ -1,7 +1,6 @@
-import { whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../../errors/agent-error.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
-import { isFailedAndDisabled, requireRestartable, stopService } from '../../lifecycle/stop-service.ts';
+import { requireRestartable, stopService, whyStaysDown } from '../../lifecycle/stop-service.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { LOCK_WAIT_MS, lockInstaller, requireStopConditions, waitOutStop } from './stop-conditions.ts';
 import { requireWantedChecksum } from './wanted-checksum.ts';
@@ -72,15 +71,10 @@ async function signCheckNotes({ doubleSignCheck, before }: ActionParams): Promis
 /** @throws AgentError if the node must not be restarted at all */
 async function stayDownNotes({ service, runtime, budgets, purpose }: ActionParams): Promise<string[]> {
   await requireRestartable(service, 'named', budgets.stableMs);
-  const { intent, status } = await service.peek();
-  const { ban, isValidator } = service;
   // In the plan of a fork, a node that has exited may have halted for it.
-  const isDisabled = purpose !== 'arming' && isValidator && isFailedAndDisabled(status);
-  const why = whyDown(
-    ban ? { state: 'duplicate_key', detail: ban.holder } : isDisabled ? { state: 'disabled' } : intent,
-  );
-  if (why === null || (purpose === 'arming' && ban === null && intent.state === 'exited')) return [];
-  return [`${runtime.serviceName()} gets the files and stays down, because ${why}.`];
+  const why = await whyStaysDown(service, purpose === 'arming' ? 'halt' : 'attempt');
+  if (why === null) return [];
+  return [`${runtime.serviceName()} will not be started, because ${why}.`];
 }
 
 /** If the node was already down before the upgrade, the undo does not fail when it stays down. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withInstallReady } from './stop-conditions.ts';
+import { awaitingInstaller } from './stop-conditions.ts';
 
 it.each([
   [0, 'turn'],
@@ -18,7 +18,7 @@ it.each([
     isAlreadyDone: async () => false,
     execute: async () => seen.push('moment'),
   };
-  const [, stop] = withInstallReady([moment, { name: 'stop_node' }], undefined);
+  const stop = awaitingInstaller({ name: 'stop_node' }, [moment], undefined);
   await stop.precondition({ runtime: { lockInstaller }, budgets: { backupMs: 60_000 }, onProgress: () => undefined });
   expect(seen.join(' ')).toBe(expected);
 });

@@ -47,14 +47,15 @@ export function timesTheStop(name: UpgradeAction['name']): boolean {
 
 /**
  * Makes the stop wait until the install can follow at once. The caller must call `unlockInstaller` when the attempt ends.
+ * @param duties the steps that time the stop, which are repeated after a wait
  * @param due ends the wait
  */
-export function withInstallReady(
-  actions: readonly UpgradeAction[],
+export function awaitingInstaller(
+  stop: UpgradeAction,
+  duties: readonly UpgradeAction[],
   due: AbortSignal | undefined,
-): readonly UpgradeAction[] {
-  const duties = actions.filter(({ name }) => timesTheStop(name));
-  const prepare = async (params: ActionParams): Promise<void> => {
+): UpgradeAction {
+  const precondition = async (params: ActionParams): Promise<void> => {
     const { runtime, backupDir, budgets } = params;
     if (params.purpose !== 'fork' && !(await isStopUnderWay(params))) {
       await withinBudget('backup_state', budgets.backupMs, async (signal) =>
@@ -69,15 +70,9 @@ export function withInstallReady(
           await withinBudget(duty.name, duty.timeoutMs(params), (signal) => duty.execute({ ...params, signal }));
       }
     }
+    await stop.precondition?.(params);
   };
-  return actions.map((action) => {
-    if (action.name !== 'stop_node') return action;
-    const precondition = async (params: ActionParams): Promise<void> => {
-      await prepare(params);
-      await action.precondition?.(params);
-    };
-    return { ...action, precondition };
-  });
+  return { ...stop, precondition };
 }
 
 /** @returns whether it had to wait */

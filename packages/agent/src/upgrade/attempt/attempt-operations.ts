@@ -5,7 +5,6 @@ import { whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { OperationOutcome } from '@hoodcloud/domain/state/agent-operation';
 import { confirmationRunsSteps } from '@hoodcloud/domain/state/vendor-hook';
 import { AgentError } from '../../errors/agent-error.ts';
-import { actionsWith } from '../actions/action-list.ts';
 import { isConfigInPlace } from '../actions/edited-configs.ts';
 import { withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { Component } from '../executor/action.ts';
@@ -30,6 +29,7 @@ import {
 } from '../record/upgrade-request.ts';
 import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts';
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
+import { stepsOf } from './attempt-steps.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
 import { completeIfDoneLocally } from './repeated-rollback.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
@@ -103,10 +103,9 @@ export class AttemptOperations {
 
   async #upgrade(order: AttemptCommand, found: AttemptRecord | null): Promise<CommandResult> {
     const { request, component, payload } = order;
-    const now = this.#environment.now();
     const record =
       found ??
-      (await rebuildLostRecord(component, request.attemptId, payload, now)) ??
+      (await rebuildLostRecord(component, request.attemptId, payload, this.#environment)) ??
       (await withCosmovisorFork(await beginAttempt(order, this.#environment), order));
     if (record.operations.COMPENSATE !== undefined) {
       throw new AgentError('attempt_undone', `attempt ${record.attemptId} was rolled back: upgrade with a new attempt`);
@@ -130,8 +129,7 @@ export class AttemptOperations {
 
   async #compensate(order: AttemptCommand, found: AttemptRecord | null): Promise<CommandResult> {
     const { request, component, payload } = order;
-    const now = this.#environment.now();
-    const record = found ?? (await rebuildLostRecord(component, request.attemptId, payload, now));
+    const record = found ?? (await rebuildLostRecord(component, request.attemptId, payload, this.#environment));
     if (record === null) throw unknownAttempt(request.attemptId);
     const byHand = undoneLocally(await this.#environment.store.list(), record.attemptId);
     if (byHand !== undefined) {
@@ -298,7 +296,8 @@ export class AttemptOperations {
     if (operation === 'CONFIRM' && !isUndoRetried) return this.#confirm(order, record);
     if (record.cosmovisor !== undefined) return this.#run(record, order); // Cosmovisor ignores the deadline
     const { direction } = record.progress;
-    const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, actionsWith(order.request.hooks));
+    const { changes } = await stepsOf({ ...this.#environment, ...order, record });
+    const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, changes);
     if (operation === 'UPGRADE' && unfinished && this.#environment.now() > order.deadlineAtMs) {
       goBackFromHere(
         record,

@@ -8,26 +8,21 @@ import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
-import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
-import { actionsOfConfirmation, actionsWith, givingWay, undoableActions } from '../actions/action-list.ts';
-import { dependsOnDataDir, withCheckpoint } from '../actions/checkpoint-actions.ts';
-import { withChosenMoment } from '../actions/choose-moment.ts';
-import { restartActions } from '../actions/restart-actions.ts';
-import { withInstallReady } from '../actions/stop-conditions.ts';
+import { dependsOnDataDir } from '../actions/checkpoint-actions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
-import { underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
-import { artifactFor, copiesCheckpoints, keepingPlans } from '../cosmovisor/cosmovisor-fork.ts';
-import type { Component, UpgradeAction } from '../executor/action.ts';
+import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
+import type { Component } from '../executor/action.ts';
 import type { Execution, ExecutionOutcome, ExecutionParams, ExecutionProgress } from '../executor/executor.ts';
 import type { AttemptRecord } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
 import { listBackups } from '../record/backup-retention.ts';
 import { type ServiceEnvironment, serviceOf } from '../record/service-of.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
+import { stepsOf } from './attempt-steps.ts';
 import { Draining, type Rotation } from './draining.ts';
-import { inRollback, runErrorSteps } from './rollback-hooks.ts';
-import { reserveOf, withReservation } from './rollback-reserve.ts';
+import { runErrorSteps } from './rollback-hooks.ts';
+import { reserveOf } from './rollback-reserve.ts';
 
 /** The failed version's last lines, beside its backup. */
 export const FAILED_VERSION_LOG = 'failed-version.log';
@@ -61,22 +56,13 @@ export async function runAttempt(
   const { store, log, faultPoint, now } = environment;
   const onSaveFailed = (error: unknown) =>
     log.error({ err: error, attempt: record.attemptId }, 'the record could not be written');
-  const adapted = await adapterOfActions(component, record, request);
-  const actions =
-    way === 'upgrade'
-      ? givingWay(withChosenMoment(adapted(actionsWith(request.hooks)), { component, record, request, log, now }), due)
-      : actionsOfConfirmation(request.hooks);
+  const steps = await stepsOf({ ...environment, component, record, request }, due);
   const params = { ...(await paramsOfAttempt(environment, component, record, request)), purpose: request.purpose };
   const { hooks } = request;
-  const restart =
-    record.restart &&
-    withChosenMoment(restartActions(record, record.restart, hooks), { component, record, request, log, now });
   const execution: Execution = {
-    actions:
-      restart ??
-      withReservation(inRollback(withInstallReady(actions, due), hooks, record, store), store, component, record),
+    actions: steps[way],
     reserve: reserveOf(store, component),
-    undo: restart ?? inRollback(adapted(undoableActions(hooks)), hooks, record, store),
+    undo: [...steps.changes, ...steps.confirmation],
     params,
     progress: record.progress,
     save: () => store.save(record),
@@ -97,24 +83,6 @@ export async function runAttempt(
   const outcome = await draining.execute().finally(() => component.runtime.unlockInstaller?.());
   if (outcome === 'completed' && (record.undoes !== undefined || record.restart)) await draining.tryPutBack();
   return outcome;
-}
-
-/** Adds the steps of a checkpoint. At a fork under Cosmovisor, actions are replaced by their variants. */
-export async function adapterOfActions(
-  component: Component,
-  record: AttemptRecord,
-  request: UpgradeRequest,
-): Promise<(actions: readonly UpgradeAction[]) => readonly UpgradeAction[]> {
-  const cosmovisor = await cosmovisorOf(component.runtime);
-  if (cosmovisor && record.cosmovisor) {
-    const fork = { ...record.cosmovisor, cosmovisor, request, record };
-    const preparedAfter = copiesCheckpoints(cosmovisor.layout) ? 'stop_node' : 'verify_artifact';
-    return (actions) => withCheckpoint(underCosmovisor(actions, fork), component, record, request, preparedAfter);
-  }
-  // A node that has halted for a fork needs its restart whatever becomes of later plans.
-  const layout = request.purpose === 'fork' ? undefined : cosmovisor?.layout;
-  return (actions) =>
-    withCheckpoint(layout ? keepingPlans(actions, layout, request) : actions, component, record, request);
 }
 
 /** Builds the actions' input from the command, the host's records and the service's earlier state. */

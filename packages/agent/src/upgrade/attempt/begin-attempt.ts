@@ -6,13 +6,12 @@ import { isCrashing } from '../../lifecycle/crash-loop.ts';
 import type { ManagedService } from '../../lifecycle/managed-service.ts';
 import { readBackupManifest } from '../../runtime/backup/backup-manifest.ts';
 import { isMeantToRun } from '../../runtime/contract/runtime-adapter.ts';
-import { undoableActions } from '../actions/action-list.ts';
-import { withCheckpoint } from '../actions/checkpoint-actions.ts';
 import type { BeforeState, Component } from '../executor/action.ts';
 import { type AttemptRecord, goBackFromHere, newRecord } from '../record/attempt-record.ts';
 import { type ServiceEnvironment, serviceOf } from '../record/service-of.ts';
 import { type AttemptCommand, readPayload } from '../record/upgrade-request.ts';
-import { backupDirOf } from './attempt-run.ts';
+import { backupDirOf, type RunEnvironment } from './attempt-run.ts';
+import { stepsOf } from './attempt-steps.ts';
 
 /**
  * Creates the record of a new attempt, with the service's current state. It is not saved yet.
@@ -65,8 +64,9 @@ export async function rebuildLostRecord(
   component: Component,
   attemptId: string,
   payload: AttemptRecord['payload'],
-  now: number,
+  environment: RunEnvironment,
 ): Promise<AttemptRecord | null> {
+  const now = environment.now();
   const manifest = await readBackupManifest(backupDirOf(component, attemptId));
   if (manifest === null) return null;
   const request = readPayload(fromJson(UpgradePayloadSchema, payload));
@@ -81,8 +81,8 @@ export async function rebuildLostRecord(
   });
   const why = 'the record of this attempt was unreadable, so everything was restored from its backup';
   goBackFromHere(record, 'record_lost', why);
-  const actions = withCheckpoint(undoableActions(request.hooks), component, record, request);
-  record.progress.steps = actions.map(({ name }) => ({
+  const { changes, confirmation } = await stepsOf({ ...environment, component, record, request });
+  record.progress.steps = [...changes, ...confirmation].map(({ name }) => ({
     name,
     state: 'intended',
     startedAtMs: now,

@@ -54,39 +54,37 @@ async function perform(execution: Execution, hook: VendorHook, inDoubt: boolean)
   });
 }
 
-/** Adapts the hooks of a requested or local rollback. Any other action stays as it is. */
+/** Adapts a hook of a requested or local rollback. Any other action stays as it is. */
 export function inRollback(
-  actions: readonly UpgradeAction[],
+  action: UpgradeAction,
   hooks: readonly VendorHook[],
   record: AttemptRecord,
   store: AttemptStore,
-): readonly UpgradeAction[] {
-  return actions.map((action) => {
-    const hook = hooks.find((one) => one.inRollback && hookStepName(one) === action.name);
-    if (hook === undefined) return action;
-    // A hook that talks to a crashed node fails, and an operator on the host may have no network.
-    const mayFail = hook.at === 'before_stop' && (record.undoes !== undefined || record.before.crashed === true);
-    return {
-      ...action,
-      isAlreadyDone: async () => !hook.drains && (await wasUndone(record, store)),
-      execute: async (params) => {
-        try {
-          params.runtime.hooks.check(hook.command);
-          await action.execute(params);
-        } catch (error) {
-          if (!mayFail) throw error;
-          params.onProgress(0, `going on although ${describeError(error).message}`);
-        }
-      },
-      compensate: async (params) => {
-        if (hook.at === 'before_install' && record.progress.failure?.action === action.name) {
-          const why = `the data may be half migrated, so ${hook.name} is not repeated and the node stays stopped`;
-          throw new AgentError('hook_failed', why);
-        }
-        await action.compensate(params);
-      },
-    };
-  });
+): UpgradeAction {
+  const hook = hooks.find((one) => one.inRollback && hookStepName(one) === action.name);
+  if (hook === undefined) return action;
+  // A hook that talks to a crashed node fails, and an operator on the host may have no network.
+  const mayFail = hook.at === 'before_stop' && (record.undoes !== undefined || record.before.crashed === true);
+  return {
+    ...action,
+    isAlreadyDone: async () => !hook.drains && (await wasUndone(record, store)),
+    execute: async (params) => {
+      try {
+        params.runtime.hooks.check(hook.command);
+        await action.execute(params);
+      } catch (error) {
+        if (!mayFail) throw error;
+        params.onProgress(0, `going on although ${describeError(error).message}`);
+      }
+    },
+    compensate: async (params) => {
+      if (hook.at === 'before_install' && record.progress.failure?.action === action.name) {
+        const why = `the data may be half migrated, so ${hook.name} is not repeated and the node stays stopped`;
+        throw new AgentError('hook_failed', why);
+      }
+      await action.compensate(params);
+    },
+  };
 }
 
 /** After an earlier rollback or undo, the old version has run on the data, and the binary that an undo needs is gone. */

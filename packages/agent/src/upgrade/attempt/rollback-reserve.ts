@@ -18,12 +18,13 @@ export function reserveOf({ stateDir }: AttemptStore, { binaryName }: Pick<Compo
 }
 
 /** Makes the last check before the stop also reserve what a rollback needs. If it cannot, the upgrade ends there. */
-export function withReservation(
-  actions: readonly UpgradeAction[],
+export function reserving(
+  action: UpgradeAction,
   store: AttemptStore,
   component: Component,
   record: AttemptRecord,
-): readonly UpgradeAction[] {
+): UpgradeAction {
+  if (action.name !== 'verify_artifact') return action;
   const fill = (params: ActionParams) =>
     reserveOf(store, component).fill(record.attemptId, async (reserve) => {
       const { runtime, backupDir, signal } = params;
@@ -32,7 +33,7 @@ export function withReservation(
       await reserve.spares(backupHomeOf(component), HOOK_LOG_BYTES, 2);
       await runtime.reserveForRollback?.(reserve, { artifact: knownArtifact(params), backupDir, signal });
     });
-  const reserving = (action: UpgradeAction): UpgradeAction => ({
+  return {
     ...action,
     isAlreadyDone: async (params) => {
       const isDone = await action.isAlreadyDone(params);
@@ -44,8 +45,7 @@ export function withReservation(
       await action.execute(params);
       await fill(params);
     },
-  });
-  return actions.map((action) => (action.name === 'verify_artifact' ? reserving(action) : action));
+  };
 }
 
 /** Whether the component has a reserve that no rollback can need any more. */

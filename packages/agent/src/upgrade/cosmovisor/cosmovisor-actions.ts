@@ -84,17 +84,17 @@ const VARIANTS: Readonly<Partial<Record<UpgradeAction['name'], Variant>>> = {
   start_node: () => ({ isAlreadyDone: never }),
 };
 
-/** The actions of an upgrade for a plan under Cosmovisor: the same steps, of which Cosmovisor does what it can. */
-export function underCosmovisor(actions: readonly UpgradeAction[], fork: Fork): readonly UpgradeAction[] {
-  const hasOwnHook = fork.request.hooks.some(({ command }) => command.some((word) => word.includes('pre-upgrade')));
-  const at = actions.findIndex(({ name }) => name === 'start_node' || hookPointOf(name) === 'after_install');
+/** A step of an upgrade for a plan under Cosmovisor, which does what it can of it. */
+export function underCosmovisor(action: UpgradeAction, fork: Fork): UpgradeAction {
+  // A halted node has no duty, and Cosmovisor does not wait for the check.
+  if (hookPointOf(action.name) === 'duty') return { ...action, isAlreadyDone: async () => true };
+  return { ...action, ...VARIANTS[action.name]?.(action, fork) };
+}
+
+export function preUpgradeSteps({ request, move, record }: Fork): UpgradeAction[] {
+  const hasOwnHook = request.hooks.some(({ command }) => command.some((word) => word.includes('pre-upgrade')));
   // Without a move the release is in the plan's directory already, and Cosmovisor would not run the command either.
-  const all = hasOwnHook || at < 0 || fork.move === null ? actions : actions.toSpliced(at, 0, preUpgrade(fork.record));
-  return all.map((action) => {
-    // A halted node has no duty, and Cosmovisor does not wait for the check.
-    if (hookPointOf(action.name) === 'duty') return { ...action, isAlreadyDone: async () => true };
-    return { ...action, ...VARIANTS[action.name]?.(action, fork) };
-  });
+  return hasOwnHook || move === null ? [] : [preUpgrade(record)];
 }
 
 /** @returns whether the new binary is installed and nothing is left that needs a stop */

@@ -120,27 +120,26 @@ async function batchProblem(layout: CosmovisorLayout): Promise<string | null> {
  * wait, so it queues that plan again instead.
  */
 export function keepingPlans(
-  actions: readonly UpgradeAction[],
-  layout: CosmovisorLayout,
+  action: UpgradeAction,
+  layout: CosmovisorLayout | undefined,
   { purpose }: UpgradeRequest,
-): readonly UpgradeAction[] {
-  if (purpose === 'rollback') return actions.map((action) => requeuingBeforeStart(action, layout));
+): UpgradeAction {
+  // A node that has halted for a fork needs its restart whatever becomes of later plans.
+  if (layout === undefined || purpose === 'fork') return action;
+  if (purpose === 'rollback') return requeuingBeforeStart(action, layout);
+  if (action.name !== 'stop_node') return action;
   const refuse = async (): Promise<void> => {
     const problem = await batchProblem(layout);
     if (problem !== null) throw new AgentError('plans_pending', problem);
   };
-  return actions.map((action) =>
-    action.name !== 'stop_node'
-      ? action
-      : {
-          ...action,
-          check: (params) => refuse().then(() => action.check?.(params) ?? {}),
-          precondition: async (params) => {
-            if (!params.inDoubt) await refuse();
-            await action.precondition?.(params);
-          },
-        },
-  );
+  return {
+    ...action,
+    check: (params) => refuse().then(() => action.check?.(params) ?? {}),
+    precondition: async (params) => {
+      if (!params.inDoubt) await refuse();
+      await action.precondition?.(params);
+    },
+  };
 }
 
 /** The undo of the stop starts the node too. */

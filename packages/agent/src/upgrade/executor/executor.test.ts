@@ -6,7 +6,7 @@ import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 import { type FakeBehaviour, FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import { servicesInMemory } from '../../testing/fake/service-in-memory.ts';
-import { UPGRADE_ACTIONS } from '../actions/action-list.ts';
+import { UPGRADE_ACTIONS } from '../../testing/upgrade/upgrade-actions.ts';
 import { DEFAULT_BUDGETS } from '../record/upgrade-request.ts';
 import type { ActionBudgets } from './action.ts';
 import { type AttemptProgress, newProgress } from './attempt-progress.ts';

@@ -2,8 +2,8 @@ import { toJson } from '@bufbuild/protobuf';
 import { type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { describeError } from '../../errors/agent-error.ts';
 import { cosmovisorOf } from '../../runtime/release/cosmovisor.ts';
-import { actionsWith } from '../actions/action-list.ts';
-import { adapterOfActions, paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
+import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
+import { stepsOf } from '../attempt/attempt-steps.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
 import { forkWarnings, withCosmovisorFork } from '../cosmovisor/cosmovisor-fork.ts';
 import type { ActionParams, Component, Findings } from '../executor/action.ts';
@@ -55,8 +55,8 @@ export async function checkUpgrade(
       learn: () => undefined,
       onProgress: () => undefined,
     };
-    const adapted = await adapterOfActions(component, record, request);
-    for (const { check, isAlreadyDone } of adapted(actionsWith(request.hooks))) {
+    const { changes } = await stepsOf({ ...environment, component, record, request });
+    for (const { check, isAlreadyDone } of changes) {
       if (check !== undefined) await collect(async () => ((await isAlreadyDone(params)) ? {} : check(params)));
     }
     if (request.purpose === 'fork') found.notes.push(...(await forkWarnings(component.runtime, signal)));

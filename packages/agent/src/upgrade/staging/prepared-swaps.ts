@@ -1,17 +1,14 @@
-import { UPGRADE_ACTIONS } from '../actions/action-list.ts';
-import { withCheckpoint } from '../actions/checkpoint-actions.ts';
-import { stopNode } from '../actions/stop-and-start.ts';
 import { knownArtifact } from '../actions/wanted-checksum.ts';
 import { markPrepared, removePrepared } from '../attempt/attempt-backups.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
+import { stepsOf } from '../attempt/attempt-steps.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
-import { hasStaleReserve, reserveOf, withReservation } from '../attempt/rollback-reserve.ts';
+import { hasStaleReserve, reserveOf } from '../attempt/rollback-reserve.ts';
 import type { Component } from '../executor/action.ts';
 import { type ExecutionParams, execute, UNRECORDED } from '../executor/executor.ts';
 import { checksumsOf } from '../record/attempt-result.ts';
 import type { AttemptCommand, PreparedSteps } from '../record/upgrade-request.ts';
 
-const BEFORE_THE_STOP = UPGRADE_ACTIONS.slice(0, UPGRADE_ACTIONS.indexOf(stopNode));
 /** Each try copies the binary, so a host that keeps changing, or cannot be prepared, is left alone after these. */
 const MOST_TRIES = 3;
 
@@ -107,12 +104,7 @@ export class PreparedSwaps {
     await markPrepared(component, request.attemptId);
 
     const { progress } = record;
-    const actions = withReservation(
-      withCheckpoint(BEFORE_THE_STOP, component, record, request),
-      store,
-      component,
-      record,
-    );
+    const { preparation: actions } = await stepsOf({ ...this.#environment, component, record, request });
     // Nothing is undone, because the download belongs to the staged upgrade.
     await execute({ ...UNRECORDED, actions, undo: [], params, progress, faultPoint, now });
     if (progress.failure !== null) {

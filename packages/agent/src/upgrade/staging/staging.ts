@@ -13,7 +13,7 @@ import { needsNewBinary, SAME_BINARY } from '@hoodcloud/domain/fork/wrong-releas
 import { AgentError, describeError } from '../../errors/agent-error.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { CosmovisorFork } from '../../runtime/release/cosmovisor.ts';
-import { givingWay, PREFETCH_ACTIONS, STAGE_ACTIONS } from '../actions/action-list.ts';
+import { abortable, PREFETCH_ACTIONS, STAGE_ACTIONS } from '../actions/action-list.ts';
 import { removePrepared } from '../attempt/attempt-backups.ts';
 import { paramsOfAttempt, type RunEnvironment } from '../attempt/attempt-run.ts';
 import { beginAttempt } from '../attempt/begin-attempt.ts';
@@ -86,7 +86,12 @@ export class Staging {
     let result: CommandResult | null = null;
     try {
       aside = await this.#setAside(armed, component);
-      result = await this.#run(order, null, givingWay(STAGE_ACTIONS, due), armed);
+      result = await this.#run(
+        order,
+        null,
+        STAGE_ACTIONS.map((action) => abortable(action, due)),
+        armed,
+      );
       return result;
     } finally {
       if (result?.outcome === Outcome.COMPLETED) await removeAside(aside.aside ?? []);
