@@ -8,6 +8,7 @@ import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, wasAccepted } from '../incidents/lasting-incidents.ts';
 import type { NewIncident } from '../incidents/open-incident.ts';
+import { DOWN_AS } from '../nodes/down-as.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
 import { loadSharedKeys } from '../nodes/shared-keys.ts';
@@ -63,6 +64,7 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
   };
 }
 
+/** A node that a standby has replaced is left out, because the standby reports on the same key. */
 async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
   const online = sql`last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}`;
   const inDoubt = sql`(signing ->> 'status' in ('not_signing', 'jailed', 'slashed')
@@ -70,9 +72,10 @@ async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
   const { rows } = await sql<Suspect>`
     select id as "nodeId", name as node, signing, signed_at as "signedAt", ${online} as online,
            state = 'maintenance' as "inMaintenance", ${inDoubt} is true as "isInDoubt"
-      from nodes
+      from nodes n
      where signing is not null and state not in ('terminating', 'terminated', 'failed')
-       and (${inDoubt} or signing ->> 'keyLoss' is not null)`.execute(db);
+       and (${inDoubt} or signing ->> 'keyLoss' is not null)
+       and (signing ->> 'signedAs' is null or (${DOWN_AS}) is distinct from 'standby')`.execute(db);
   return rows;
 }
 

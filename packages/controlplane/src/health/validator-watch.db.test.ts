@@ -184,6 +184,22 @@ it.each([
   expect(await open()).toEqual([]);
 });
 
+it('after a failover only the copied key is an incident, which can be accepted while the old node is stopped', async () => {
+  const chain = randomUUID();
+  const [old, standby] = [await aNode({ chain }), await aNode({ chain })];
+  const open = async () => [...(await old.incidents()), ...(await standby.incidents())];
+  const withKey = signs('SS', { localKeys: { ids: ['AA'] } });
+  await old.report(withKey);
+  await old.report({ active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) });
+  await standby.report(withKey);
+  const found = await open();
+  expect(found.map(({ category }) => category)).toEqual(['duplicate_key']);
+  await resolveIncident(fixture.db, { id: found[0].id, actor: 'key:ann' });
+  expect(await open()).toEqual([]);
+  for (const node of [old, standby]) await node.report(withKey);
+  expect(await open()).toMatchObject([{ category: 'duplicate_key' }]);
+});
+
 it("a profile's expression defines signing for other chains", async () => {
   const node = await aNode({ health: { signing_expression: 'metrics.votes > 0' } });
   const status = async (votes) => (await node.report({ metrics: metricsOf({ votes }) })).signing?.status;

@@ -13,6 +13,7 @@ import { ownerOf } from '../rollouts/store/chain-owner.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
 import { checkRollback } from './hosts/check-rollback.ts';
 import { hookView } from './rollout-plan.ts';
+import { validatorWarnings } from './validator-warnings.ts';
 
 /** What the rollback of a rollout or a group would do; changes nothing. */
 export async function planRollback(
@@ -60,6 +61,12 @@ async function componentView(
     hooks: rollbackHooks(storedHooks(rollout), capabilities).map(hookView),
     recovery_plan: rollout.recovery_plan,
     warnings: [
+      ...(await validatorWarnings(
+        db,
+        rollout.chain_profile_id,
+        rollout.binary_name,
+        nodes.map(({ nodeId }) => nodeId),
+      )),
       ...(await chainWarnings(db, rollout)),
       ...nodeWarnings(rollout, all),
       ...configWarnings(rollout),

@@ -5,6 +5,7 @@ import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
+import { DOWN_AS } from '../nodes/down-as.ts';
 import { loadPolicies } from './load-policies.ts';
 import { FLYING, isDown, isUnavailable } from './unavailable-nodes.ts';
 
@@ -73,7 +74,8 @@ async function countGroups(
            (array_agg(name order by name) filter (where unavailable))[1:${sql.lit(MOST_NAMES)}] as names
       from (select ${value} as value, n.name, ${isUnavailable(now)} as unavailable, ${isDown(now)} as down
               from nodes n ${FLYING}
-             where n.state <> all(${[...NO_MEMBER_STATES]}::text[]) and ${inScope(scope)}) member
+             where n.state <> all(${[...NO_MEMBER_STATES]}::text[]) and ${inScope(scope)}
+               and (${DOWN_AS}) is distinct from 'standby') member
      where ${only === undefined ? sql`true` : sql`value = ${only}`}
      group by value order by value`.execute(db);
   return new Map(rows.map(({ value: key, names, ...counts }) => [key, { ...counts, names: names ?? [] }]));
