@@ -155,6 +155,7 @@ function answer({ method, path }: SentRequest): { status?: number; body: unknown
   if (/uploads\//.test(bare) && method === 'GET') return { status: 404, body: {} };
   if (/policies$/.test(bare)) return { body: { items: [], next_cursor: null } };
   if (/overrides$/.test(bare)) return { body: { items: [], holding: [] } };
+  if (/rollback-plan$/.test(bare)) return { body: { components: [] } };
   if (/plan$/.test(bare)) return { body: planView() };
   if (/(test|deliveries.*retry)$/.test(bare)) return { body: { ...ITEM, status: 'due' } };
   if (/deliveries\/[^/]+$/.test(bare)) return { body: { ...ITEM, status: 'delivered' } };

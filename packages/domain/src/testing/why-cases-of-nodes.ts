@@ -119,6 +119,7 @@ export const NODE_CASES = {
   validation_skipped: done(reason('validation_skipped')),
   upgrade_rolled_back: undone(reason('upgrade_rolled_back', { error })),
   upgrade_untouched: undone(reason('upgrade_untouched', { error })),
+  rolled_back_on_host: undone(reason('rolled_back_on_host')),
   upgrade_refused: failed(reason('upgrade_refused', { error })),
   health_failed: failed(reason('health_failed', { error })),
   failed_rollback: failed(reason('failed_rollback', { error })),
