@@ -1,9 +1,8 @@
 import { presetNamed } from '@hoodcloud/contracts/presets/presets';
 import type { HealthPolicy } from '@hoodcloud/domain/health/health-input';
-import { rollbackRisk } from '@hoodcloud/domain/release/rollback-risk';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { checkpointPolicyOf, leavesOneWayData } from '../rollouts/release/rollout-checkpoints.ts';
+import { leavesOneWayData } from '../rollouts/release/rollout-checkpoints.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
 import type { KnownChain } from './chain-evaluators.ts';
 import type { OpenValidation } from './open-validations.ts';
@@ -33,15 +32,7 @@ export async function loadOneWayData(
      where host.rollout_id = ${rolloutId} and host.node_id = ${nodeId}`.execute(db);
   const oneWay = rows.filter((part) => {
     const preset = presetNamed(chain?.health.binaries?.find(({ name }) => name === part.binary_name)?.extends);
-    const { risk } = rollbackRisk({
-      migrationType: part.migration_type,
-      damagesData: Boolean(checkpointPolicyOf(part, preset, part.previousVersion)?.damageStatedBy),
-      isOneWay: leavesOneWayData(part, preset, part.previousVersion),
-      restoresWholeChain: false,
-      checkpointAt: part.checkpointAt,
-      keepData: false,
-    });
-    return risk === 'unreadable' || risk === 'damage';
+    return part.checkpointAt === null && leavesOneWayData(part, preset, part.previousVersion);
   });
   if (oneWay.length === 0) return undefined;
   return oneWay.some((part) => part.binary_name !== binaryName) ? 'sibling' : 'own';
