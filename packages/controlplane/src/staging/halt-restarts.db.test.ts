@@ -145,9 +145,9 @@ it('a replacement that is canceled before its agents have answered does not rest
   expect(await states()).toEqual(['armed', 'armed']);
 });
 
-it('a height that a duty kept from being cleared is cleared later', async () => {
+it.each(['still_on_duty', 'binary_replaced'])('clearing a height is tried again after %s', async (code) => {
   await start();
-  chain.unstageRefusal = 'still_on_duty';
+  chain.unstageRefusal = code;
   await chain.control(fork, 'cancel');
   expect(await states()).toEqual(['not_ready', 'not_ready']);
   chain.unstageRefusal = null;

@@ -74,9 +74,10 @@ function stageResultOf(result: StagingResult): StageResult {
   if (errorCode === 'already_begun') return { state: 'activated', error: null };
   if (outcome === null && (operation === 'UNSTAGE' || state === 'armed')) return { error: NO_ANSWER };
   // A node that keeps the height of a canceled fork halts for good, so clearing it is tried again.
-  if (operation === 'STAGE' || (result.setsHaltHeight && !isPermanentError(errorCode))) {
+  const mayClearLater = result.setsHaltHeight && (errorCode === 'binary_replaced' || !isPermanentError(errorCode));
+  if (operation === 'STAGE' || mayClearLater) {
     const error = whyNotReady(outcome, errorCode, errorMessage);
-    const permanent = isPermanentError(errorCode);
+    const permanent = operation === 'STAGE' && isPermanentError(errorCode);
     return { state: 'not_ready', error: permanent ? permanentStageError(error) : error, permanent };
   }
   // An agent without staging support has nothing staged, and one whose attempt has started has nothing to unstage.

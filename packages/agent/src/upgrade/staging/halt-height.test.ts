@@ -181,3 +181,17 @@ it('finishes a restart that 0.3.0 left half done', async () => {
   await agent.send(Operation.UNSTAGE, staged());
   expectRunning(0, 2);
 });
+
+it('is neither set nor cleared by a restart that would start another binary', async () => {
+  const { host } = agent;
+  const running = host.installed;
+  const afterMakeInstall = async (operation: Operation, fields: Fields) => {
+    host.installed = host.publish('https://releases/built', 'built on the host');
+    expect(await agent.send(operation, fields)).toMatchObject({ errorCode: 'binary_replaced' });
+    host.installed = running;
+  };
+  await afterMakeInstall(Operation.STAGE, armed());
+  await agent.send(Operation.STAGE, armed());
+  await afterMakeInstall(Operation.UNSTAGE, staged());
+  expectRunning(500, 1);
+});

@@ -13,6 +13,7 @@ import { ageMs } from '../../host/process-table.ts';
 import { readJsonIfIntact, writeJson } from '../../host/record-file.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { readDocument, requireHaltKey } from '../actions/edited-configs.ts';
+import { checkRunsInstalled } from '../actions/replaced-binary.ts';
 import { needsRestart, reachedStop } from '../actions/restart-actions.ts';
 import { AttemptOperations } from '../attempt/attempt-operations.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
@@ -123,6 +124,10 @@ async function restart(
 ): Promise<void> {
   const { component, payload, request, due, onProgress } = command;
   const record = asRestart(await beginAttempt({ component, payload, request }, environment), change);
+  const { before } = record;
+  // What somebody has installed by hand may be the fork's binary, which must not start before the height.
+  if (needsRestart(before))
+    await checkRunsInstalled({ ...recordedRequest(record), runtime: component.runtime, before });
   const operations = new AttemptOperations(environment, (_command, _attempt, progress) => onProgress(progress));
   const armed = due && { checksum: request.artifact.checksum, due };
   await operations.resume(record, { ...recordedCommand(record, 'UPGRADE', component), armed });
