@@ -53,7 +53,7 @@ const GUARDS = {
   ...GATES,
   //                     upgrade  retry  rollback  late  fork  arming  swapped  halt_height  halt_height_due  undo  by_hand
   host_checks:          [Y,       Y,     Y,        Y,    _,    Y,      _,       Y,           Y,               _,    _],
-  running_release:      [Y,       Y,     _,        _,    _,    _,      _,       Y,           _,               _,    _],
+  running_release:      [Y,       Y,     _,        Y,    _,    _,      _,       Y,           Y,               _,    _],
   drain:                [Y,       Y,     Y,        Y,    _,    _,      _,       Y,           Y,               Y,    Y],
   signing_moment:       [Y,       Y,     _,        Y,    _,    _,      _,       Y,           _,               _,    _],
   duty_checks:          [Y,       Y,     _,        Y,    _,    _,      _,       Y,           Y,               _,    _],
