@@ -5,6 +5,7 @@ import type { Database } from '../db/database.ts';
 import type { EngineMessagesTable, Tables } from '../db/generated/tables.ts';
 import { deliverBatch, type Outbox, retryDelayMs } from '../db/outbox.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
+import { WORKFLOW_TASK_TIMEOUT } from '../workflows/activity-profiles.ts';
 import {
   groupSearchAttributes,
   nodeSearchAttributes,
@@ -59,6 +60,7 @@ class TemporalDelivery {
       signal,
       signalArgs: [MARK],
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+      workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
       typedSearchAttributes: groupSearchAttributes(group),
     });
   }
@@ -83,6 +85,7 @@ class TemporalDelivery {
       signal,
       signalArgs: [MARK],
       workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+      workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
       typedSearchAttributes: rolloutSearchAttributes(rollout),
     });
   }

@@ -52,3 +52,9 @@ export function ProfileHealthValidation(validation: OpenedHealthCheck): Activity
     retry: WITHOUT_LIMIT,
   };
 }
+
+/**
+ * For the workflows that take an operator's controls. A starved worker cannot replay even a short history in Temporal's
+ * default of 10 s. The price is that a task whose worker was killed waits this long for another.
+ */
+export const WORKFLOW_TASK_TIMEOUT = '60s';

@@ -1,7 +1,7 @@
 import { patched, workflowInfo } from '@temporalio/workflow';
 
 /**
- * A worker replays a run's whole history after a restart or a timeout, within the 10 s of one workflow task. If a slow
+ * A worker replays a run's whole history after a restart or a timeout, within one workflow task. If a slow
  * worker cannot, that task times out too, and the run takes no signal, not even a cancel.
  */
 const MAX_EVENTS = 200;

@@ -10,7 +10,7 @@ import {
   uuid4,
   WorkflowIdReusePolicy,
 } from '@temporalio/workflow';
-import { ProfileDatabaseStep } from './activity-profiles.ts';
+import { ProfileDatabaseStep, WORKFLOW_TASK_TIMEOUT } from './activity-profiles.ts';
 import type { ComponentStart, GroupActivities, GroupControlSignal, SignalledGroupControl } from './activity-types.ts';
 import { isHistoryLong } from './history-limit.ts';
 import { rolloutSearchAttributes } from './search-attributes.ts';
@@ -73,6 +73,7 @@ async function startComponent(rollout: ComponentStart): Promise<void> {
       args,
       parentClosePolicy: ParentClosePolicy.ABANDON,
       workflowIdReusePolicy: WorkflowIdReusePolicy.ALLOW_DUPLICATE,
+      workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
       typedSearchAttributes: rolloutSearchAttributes(rollout),
     });
   } catch (error) {
