@@ -12,7 +12,7 @@ const COMMAND = /(?:[sS]ystemctl|docker)[^\n]*[[(]'(?:start|stop|restart|kill)'/
 
 const PROCEDURES = {
   'lifecycle/start-service.ts': ['runtime.start'],
-  'lifecycle/stop-service.ts': ['runtime.hold', 'runtime.stop', 'runtime.shutDown'],
+  'lifecycle/stop-service.ts': ['runtime.hold', 'runtime.stop'],
   'lifecycle/keep-down.ts': ['runtime.release'],
 };
 
@@ -26,6 +26,7 @@ const NOT_NODES = {
   'app/enroll/refresh-host.ts': ['service.restart'],
   'app/enroll/replace-agent.ts': ['undefined).restart'],
   'app/membership.ts': ['reserve.release'],
+  'app/node-commands.ts': ['runtime.shutDown'], // the supervisor of a node that has been stopped
   'app/run-host.ts': ['watch.start'],
   'host/disk-reserve.ts': ['this.release'],
   'self-upgrade/agent-adapter.ts': ['super.start'],

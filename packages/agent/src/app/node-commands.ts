@@ -7,6 +7,7 @@ import type { ManagedService } from '../lifecycle/managed-service.ts';
 import { startService } from '../lifecycle/start-service.ts';
 import { type Stop, stopService } from '../lifecycle/stop-service.ts';
 import { needsDrain, whileDrained } from '../readiness/drain-from-command.ts';
+import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
 import { loadCredential } from '../state/agent-credential.ts';
 import { NodeMove } from '../state/node-move.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
@@ -72,12 +73,15 @@ export async function nodeStop(
 export async function stopComponent(
   config: AgentConfig,
   service: ManagedService,
-  how: Pick<Stop, 'holds' | 'endsSupervisor'>,
+  how: Pick<Stop, 'holds'> & { readonly endsSupervisor: boolean },
   say: (line: string) => void,
 ): Promise<void> {
   const { binaryName, runtime } = service.parts;
-  const stop = (): Promise<void> =>
-    stopService(service, { ...how, purpose: 'by_hand', signal: AbortSignal.timeout(DEFAULT_BUDGETS.stopMs) });
+  const stop = async (): Promise<void> => {
+    const signal = AbortSignal.timeout(DEFAULT_BUDGETS.stopMs);
+    await stopService(service, { ...how, purpose: 'by_hand', signal });
+    if (how.endsSupervisor && runtime instanceof ProcessAdapter) await runtime.shutDown(signal);
+  };
   if (!needsDrain(config, binaryName) || (await runtime.status()).mainPid === null) return stop();
   say(`Draining for ${config.readiness?.drain_seconds} s before the stop.`);
   await whileDrained(config, pino({ level: 'warn' }, pino.destination(2)), stop);

@@ -9,6 +9,7 @@ import {
 } from '@hoodcloud/domain/guards/run-intent';
 import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
+import { isShuttingDown } from '../host/host-shutdown.ts';
 import {
   isMeantToRun,
   type RuntimeAdapter,
@@ -16,7 +17,6 @@ import {
   ServiceMasked,
 } from '../runtime/contract/runtime-adapter.ts';
 import { safetyStopOf } from '../runtime/service/safety-stop.ts';
-import { isShuttingDown } from '../runtime/systemd/host-shutdown.ts';
 import type { StateFile } from './state-file.ts';
 
 /** Nobody disables a service within this time of its stop and expects to be noticed, and a second look is downtime. */

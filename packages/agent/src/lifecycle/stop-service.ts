@@ -2,7 +2,6 @@ import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { type StopOccasion, shouldRun, stateAtStop, whyDown, withState } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../errors/agent-error.ts';
 import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
-import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
 import type { ManagedService } from './managed-service.ts';
 
@@ -14,9 +13,8 @@ export interface Stop {
   readonly purpose: Purpose | 'ban';
   readonly ifDown?: IfDown | undefined;
   readonly signal: AbortSignal;
-  /** For a stop by hand: the service is also held, or its supervisor ended. */
+  /** For a stop by hand: the service is also held. */
   readonly holds?: boolean;
-  readonly endsSupervisor?: boolean;
 }
 
 /**
@@ -30,7 +28,6 @@ export async function stopService(service: ManagedService, stop: Stop): Promise<
   await recordStop(service, stop);
   if (purpose !== 'by_hand' || stop.holds) await runtime.hold();
   await runtime.stop(signal);
-  if (stop.endsSupervisor && runtime instanceof ProcessAdapter) await runtime.shutDown(signal);
   // Again, because the agent may have seen it running in between.
   if (purpose === 'by_hand') await service.set('stopped');
 }

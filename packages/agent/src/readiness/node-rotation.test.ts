@@ -364,7 +364,7 @@ describe('a node with drain hooks and a migration', () => {
   it('is rolled back locally even if its balancer cannot be reached', async () => {
     await passes({ hooks });
     failing = 'hook out: /hook out';
-    expect(await story(rollBackLocally)).toBe('out stop install start synced in');
+    expect(await story(rollBackLocally)).toBe('out stop down install start synced in');
   });
 
   it('is migrated again if the old version does not start', async () => {
