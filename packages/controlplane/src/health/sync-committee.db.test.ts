@@ -21,8 +21,9 @@ it.each([
   ['does not wait a day before a fork', { forkInHours: 24 }, false],
   ['does not wait if it has stopped signing', { turns: 'SMMMM' }, false],
   ['does not wait in a rollout for a height', { rollout: { start_at_height: 5 } }, false],
+  ['does not wait on a chain from before that default', { isUnguarded: true }, false],
   ['is left to a beacon duty', { rollout: { hooks: '[{"at":"duty","beacon":{}}]' } }, false],
-])('a member of a sync committee %s', async (_, { turns = 'SSSSS', rollout = {}, forkInHours }, waits) => {
+])('a member of a sync committee %s', async (_, { turns = 'SSSSS', rollout = {}, forkInHours, isUnguarded }, waits) => {
   const { db, services, database } = fixture;
   const chain_profile_id = randomUUID();
   const node = await fixture.node({ chain_profile_id });
@@ -38,6 +39,7 @@ it.each([
   await storeHeartbeats(db, new ChainEvaluators(async () => chainHealth(), services.log), [
     { ...node, clockSkewMs: 0, components: [create(ComponentReportSchema, report)] },
   ]);
+  if (isUnguarded) await db.insertInto('unguarded_chains').values({ chain_profile_id }).execute();
   if (forkInHours) {
     await database.pool.query(
       `insert into upcoming_upgrades (chain_profile_id, key, members, state, details) values ($1, 'f', '{}', 'scheduled', $2)`,

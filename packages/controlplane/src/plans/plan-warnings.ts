@@ -27,6 +27,7 @@ import { readAnnouncements } from '../upcoming/store/announcements.ts';
 import { earlierRollbackWarnings } from './earlier-rollback.ts';
 import { refusalWarnings } from './hosts/host-findings.ts';
 import { quorumWarnings } from './quorum-warnings.ts';
+import { syncCommitteeWarnings } from './sync-committee-warnings.ts';
 import { templateWarnings } from './template-warnings.ts';
 import { validatorWarnings } from './validator-warnings.ts';
 
@@ -73,6 +74,7 @@ export async function planWarnings(
     ...(await deadlineWarnings(db, view)),
     ...claimWarnings(prepared.claim, draft),
     ...quorumWarnings(prepared, view.batches),
+    ...(await syncCommitteeWarnings(db, draft, eligible)),
     ...templateWarnings(draft.configChanges),
     ...sentryWarnings(prepared),
     ...lateWarnings(prepared),
