@@ -7,6 +7,7 @@ import {
   type CommandResult,
   CommandSchema,
   CommandType,
+  OneWay,
   Operation,
   Outcome,
   PreflightSchema,
@@ -14,6 +15,7 @@ import {
 } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { AgentError } from '../errors/agent-error.ts';
 import { checksumOf } from '../host/file-hash.ts';
 import { writeBackupManifest } from '../runtime/backup/backup-manifest.ts';
 import { FakeHost } from '../testing/fake/fake-host.ts';
@@ -466,6 +468,7 @@ describe('CONFIRM', () => {
     await handler.handle(command(Operation.CONFIRM));
     await handler.handle(command(Operation.COMPENSATE));
     expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'attempt_confirmed' });
+    expect(last()?.errorMessage).toContain('the node runs the new release untouched');
     await handler.handle(command(Operation.COMPENSATE, { undoConfirmed: true }, { commandId: 'asked' }));
     expect(last()).toMatchObject({ outcome: Outcome.ROLLED_BACK, runningChecksum: OLD });
   });
@@ -603,6 +606,36 @@ describe('an agent that comes back after a crash', () => {
       expect(host.journal.filter((entry) => entry === 'stop')).toHaveLength(1);
     },
   );
+
+  it.each([
+    ['after:start_node', OneWay.DATA, Outcome.COMPLETED],
+    ['after:start_node', OneWay.UNSPECIFIED, Outcome.ROLLED_BACK],
+    ['before:write_configs', OneWay.DATA, Outcome.ROLLED_BACK],
+  ])('finishes an expired upgrade only if it is one-way and was started: %s, %s', async (point, oneWay, outcome) => {
+    await agentKilledAt(point, command(Operation.UPGRADE, { oneWay }));
+    now += 120_000;
+    await (await agent()).handler.resume();
+    await expect.poll(() => results.length).toBe(1);
+    expect(last()).toMatchObject({ outcome, runningChecksum: outcome === Outcome.COMPLETED ? target : OLD });
+  });
+
+  it('keeps a one-way upgrade that runs when its record is lost', async () => {
+    const upgrade = command(Operation.UPGRADE, { oneWay: OneWay.FORK });
+    await agentKilledAt('after:start_node', upgrade);
+    await writeFile(join(folder, 'attempts', `${ATTEMPT}.json`), '{"format":1,');
+    await writeBackupManifestOf(ATTEMPT);
+    await (await agent()).handler.handle(upgrade);
+    expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'left_running' });
+    expect(host.process?.checksum).toBe(target);
+  });
+
+  it('keeps a one-way upgrade that runs when its record cannot be written', async () => {
+    const { handler, store } = await agent(async (point) => {
+      if (point === 'after:start_node') store.save = () => Promise.reject(new AgentError('disk_full', 'no space'));
+    });
+    await handler.handle(command(Operation.UPGRADE, { oneWay: OneWay.DATA }));
+    expect(last()).toMatchObject({ outcome: Outcome.COMPLETED, runningChecksum: target });
+  });
 
   it('undoes an upgrade whose command has expired meanwhile', async () => {
     const before = host.snapshot();

@@ -1,5 +1,6 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
-import { type UpgradePayload, UpgradePayloadSchema } from './agent-v1.ts';
+import type { OneWayCause } from '@hoodcloud/domain/health/undo-rule';
+import { OneWay, type UpgradePayload, UpgradePayloadSchema } from './agent-v1.ts';
 
 /** Bytes of a payload, as `agent_commands.payload` holds them before any encryption. */
 export function encodeUpgradePayload(payload: UpgradePayload): Buffer {
@@ -14,4 +15,10 @@ export function withAttemptId(attemptId: string, encoded: Uint8Array): Buffer {
 /** @throws when the bytes are not an `UpgradePayload` */
 export function decodeUpgradePayload(bytes: Uint8Array): UpgradePayload {
   return fromBinary(UpgradePayloadSchema, bytes);
+}
+
+/** A control plane before 0.4.0 names only forks. */
+export function oneWayCauseOf({ oneWay, fork, activation }: UpgradePayload): OneWayCause {
+  if (oneWay === OneWay.FORK || fork !== undefined || activation !== undefined) return 'fork';
+  return oneWay === OneWay.DATA ? 'data' : null;
 }

@@ -38,6 +38,15 @@ function needsUndo({ commands: { UPGRADE, CONFIRM } }: HostPart): boolean {
   return CONFIRM !== 'rolled_back' && ['completed', 'unanswered', 'failed_rollback'].includes(UPGRADE);
 }
 
+/**
+ * The components whose new version may be running when the undo of their host is about to begin. None after a failed
+ * health check, which has applied the undo rule to the whole host.
+ */
+export function stoppedByUndo<Part extends HostPart>(parts: readonly Part[]): Part[] {
+  if (parts.some(({ check, commands }) => check === 'failed' || commands.COMPENSATE !== 'unsent')) return [];
+  return parts.filter((part) => needsUndo(part) && !Object.values(part.commands).includes('failed_rollback'));
+}
+
 /** In the order of the upgrade, so that a program that depends on another one again starts after it. */
 function undo<Part extends HostPart>(parts: readonly Part[]): HostStep<Part> {
   // A host that missed one undo must not come back just in time for the next.

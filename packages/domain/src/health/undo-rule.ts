@@ -20,6 +20,18 @@ const RESPONSES = {
 /** What the symptoms of a node say about its new version. */
 export type Evidence = keyof typeof RESPONSES;
 
-export function responseTo(evidence: Evidence, { kind, oneWayData }: HealthPolicy): Response {
+export function responseTo(
+  evidence: Evidence,
+  { kind, oneWayData }: Pick<HealthPolicy, 'kind' | 'oneWayData'>,
+): Response {
   return RESPONSES[evidence][kind === 'fork' || oneWayData !== undefined ? 'cannotRun' : 'canRun'];
+}
+
+/** Why the old version cannot run once the new one has; null if it can. */
+export type OneWayCause = 'fork' | 'data' | null;
+
+/** The same rule for a failure outside the health check, such as that of a hook or of another component. */
+export function mayUndoRunning(cause: OneWayCause, hasCheckpoint: boolean): boolean {
+  const kind = cause === 'fork' ? 'fork' : 'none';
+  return responseTo('worse', cause === 'data' && !hasCheckpoint ? { kind, oneWayData: 'own' } : { kind }) === 'undo';
 }

@@ -9,6 +9,7 @@ import {
   CommandType,
   HookPoint,
   HookSchema,
+  OneWay,
   Operation,
   Outcome,
   UpgradePayloadSchema,
@@ -202,11 +203,35 @@ describe('an after_health hook', () => {
     expect(host.snapshot()).toEqual(before);
   });
 
+  it.each([
+    ['leaves a node running after a fork', OneWay.FORK, false],
+    ['leaves a node running on one-way data', OneWay.DATA, false],
+    ['still undoes a one-way upgrade that has crashed', OneWay.DATA, true],
+  ])('that fails %s', async (_, oneWay, hasCrashed) => {
+    const command = upgrade([check]);
+    command.upgrade.oneWay = oneWay;
+    await (await agent()).handle(command);
+    if (hasCrashed) host.process = null;
+    const { process } = host;
+    await (await agent(fails)).handle(upgrade([check], Operation.CONFIRM));
+    await (await agent()).handle(upgrade([check], Operation.CONFIRM));
+    const left = {
+      outcome: Outcome.REFUSED,
+      errorCode: 'left_running',
+      errorMessage: expect.stringContaining('the hook check'),
+    };
+    const reported = hasCrashed ? { outcome: Outcome.ROLLED_BACK } : left;
+    expect(results.slice(1)).toMatchObject([reported, reported]);
+    expect(host.process === process).toBe(!hasCrashed);
+  });
+
   it('is undone first when the control plane rolls the attempt back', async () => {
     const before = host.snapshot();
     await (await agent()).handle(upgrade([check]));
     await (await agent()).handle(upgrade([check], Operation.CONFIRM));
-    await (await agent()).handle(upgrade([check], Operation.COMPENSATE));
+    const undo = upgrade([check], Operation.COMPENSATE);
+    undo.upgrade.undoConfirmed = true;
+    await (await agent()).handle(undo);
     expect(results.at(-1)?.outcome).toBe(Outcome.ROLLED_BACK);
     expect(ran().at(-1)).toBe('hook check: {binary} uncheck');
     expect(host.snapshot()).toEqual(before);

@@ -31,6 +31,7 @@ import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts'
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { stepsOf } from './attempt-steps.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
+import { alreadyConfirmed, hasNoWayBack, leftRunning, requireUndoable } from './one-way.ts';
 import { completeIfDoneLocally } from './repeated-rollback.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
@@ -39,6 +40,7 @@ import { writtenConfigs } from './written-configs.ts';
 const ROLLED_BACK_LOCALLY = 'rolled_back_by_hand';
 
 type RunSteps = (way: 'upgrade' | 'confirmation') => Promise<ExecutionOutcome>;
+type Settle = (outcome: OperationOutcome, error?: AgentError) => Promise<CommandResult>;
 type OnProgress = (commandId: string, attemptId: string, progress: ExecutionProgress) => void;
 
 /** Performs each UPGRADE, COMPENSATE and CONFIRM of an attempt once. The caller must serialize the calls. */
@@ -107,6 +109,7 @@ export class AttemptOperations {
       found ??
       (await rebuildLostRecord(component, request.attemptId, payload, this.#environment)) ??
       (await withCosmovisorFork(await beginAttempt(order, this.#environment), order));
+    if (found === null && record.progress.direction === 'undo') await requireUndoable(record, component);
     if (record.operations.COMPENSATE !== undefined) {
       throw new AgentError('attempt_undone', `attempt ${record.attemptId} was rolled back: upgrade with a new attempt`);
     }
@@ -138,7 +141,7 @@ export class AttemptOperations {
       return this.#run(record, order);
     }
     if (record.confirmed && record.outcome === 'completed' && !request.undoConfirmed) {
-      throw new AgentError('attempt_confirmed', 'the upgrade had already been confirmed, so it was not undone');
+      throw await alreadyConfirmed(record, component);
     }
     await this.#requireLatest(record);
     if (record.outcome !== 'rolled_back') goBackFromHere(record);
@@ -201,13 +204,16 @@ export class AttemptOperations {
 
   /**
    * Runs the `after_health` hooks. As during the upgrade, a failing hook undoes the attempt immediately, and that
-   * becomes the result of the confirmation.
+   * becomes the result of the confirmation. If the node must keep running, the confirmation is refused instead.
    * @returns null if all succeed
    */
   #runStepsOfConfirmation(record: AttemptRecord, order: AttemptCommand): Promise<CommandResult | null> {
     return this.#whileUnderWay(record, order, async (run, settle) => {
       const outcome = await run('confirmation');
-      if (outcome === 'completed') return null;
+      if (outcome === 'completed') {
+        const failed = record.progress.steps.find(({ state }) => state === 'failed');
+        return failed ? settle('refused', leftRunning(failed.errorMessage ?? failed.name)) : null;
+      }
       record.outcome = outcome;
       return settle(outcome);
     });
@@ -235,7 +241,7 @@ export class AttemptOperations {
   async #whileUnderWay<T>(
     record: AttemptRecord,
     order: AttemptCommand,
-    work: (run: RunSteps, settle: (outcome: OperationOutcome) => Promise<CommandResult>) => Promise<T>,
+    work: (run: RunSteps, settle: Settle) => Promise<T>,
   ): Promise<T> {
     const { commandId, deadlineAtMs, request, component, armed } = order;
     record.operations[request.operation] = { commandId, deadlineAtMs, result: null, acknowledged: false };
@@ -244,17 +250,24 @@ export class AttemptOperations {
     this.#underWay.add(record.attemptId);
     return work(
       (way) => runAttempt(this.#environment, component, record, upgrade, report, { way, due: armed?.due }),
-      (outcome) => this.#settle(record, { ...order, request: { ...upgrade, operation: request.operation } }, outcome),
+      (outcome, error) =>
+        this.#settle(record, { ...order, request: { ...upgrade, operation: request.operation } }, outcome, error),
     ).finally(() => this.#underWay.delete(record.attemptId));
   }
 
   /** Reports the result even if it cannot be saved, because after a restart the work would be found done anyway. */
-  async #settle(record: AttemptRecord, order: AttemptCommand, outcome: OperationOutcome): Promise<CommandResult> {
+  async #settle(
+    record: AttemptRecord,
+    order: AttemptCommand,
+    outcome: OperationOutcome,
+    why?: AgentError,
+  ): Promise<CommandResult> {
     const { commandId, deadlineAtMs, request, component } = order;
     const { store, log, faultPoint, now } = this.#environment;
     const paths = request.configFiles.map(({ path }) => path);
     const reported = { commandId, operation: request.operation, outcome };
     const result = await resultOf(reported, record, component.runtime, paths, now());
+    if (why) Object.assign(result, { errorCode: why.code, errorMessage: why.message });
     if (record.restart) {
       await store.remove(record.attemptId);
       // It holds only logs, and would count as one of the backups that are kept.
@@ -298,7 +311,8 @@ export class AttemptOperations {
     const { direction } = record.progress;
     const { changes } = await stepsOf({ ...this.#environment, ...order, record });
     const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, changes);
-    if (operation === 'UPGRADE' && unfinished && this.#environment.now() > order.deadlineAtMs) {
+    const hasExpired = operation === 'UPGRADE' && unfinished && this.#environment.now() > order.deadlineAtMs;
+    if (hasExpired && !(await hasNoWayBack(record, order.component))) {
       goBackFromHere(
         record,
         'expired',

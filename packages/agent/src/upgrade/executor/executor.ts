@@ -45,6 +45,8 @@ export interface Execution {
   readonly onSaveFailed: (error: unknown) => void;
   /** What the undo falls back on when the disk is full. Without it, a failed undo never waits for the disk. */
   readonly reserve?: Pick<DiskReserve, 'use' | 'dropBallast' | 'isWritable'>;
+  /** Whether the changes stay in spite of a failure. The execution then ends there, as `completed`. */
+  readonly keepsChanges?: (failure: AttemptFailure) => Promise<boolean>;
   /** Before the first undo: the failed version's log is still there. Must not reject. */
   readonly beforeUndo: () => Promise<void>;
   readonly onProgress: (progress: ExecutionProgress) => void;
@@ -65,7 +67,7 @@ async function runOrUndo(execution: Execution): Promise<ExecutionOutcome> {
   const { progress } = execution;
   if (progress.direction === 'forward') {
     const failure = await goForward(execution);
-    if (failure === null) return 'completed';
+    if (failure === null || (await execution.keepsChanges?.(failure))) return 'completed';
     progress.direction = 'undo';
     progress.failure = failure;
     await usingReserve(execution, () => saveDuringRollback(execution));

@@ -1,4 +1,4 @@
-import { type HostStep, isAtFault, nextHostStep } from '@hoodcloud/domain/group/host-step';
+import { type HostStep, isAtFault, nextHostStep, stoppedByUndo } from '@hoodcloud/domain/group/host-step';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import type { Database, Db } from '../../db/database.ts';
@@ -12,6 +12,7 @@ import { failHost } from './fail-host.ts';
 import { type ComponentAttempt, lockComponents } from './host-attempt.ts';
 import { type Attempt, hasEnded, lockAttempts, takeResults } from './latest-attempts.ts';
 import { markNodeUpgradeSucceeded, sendUpgradeCommand, updateNodeState } from './node-upgrade-steps.ts';
+import { hasNoWayBack } from './one-way.ts';
 import type { Attempts } from './shared-step.ts';
 import { updateNodeBinaryVersion } from './update-binary-version.ts';
 
@@ -43,6 +44,12 @@ export function advanceHost(
     if (errors.length === 0 && host.row.status === 'in_progress') await updateNodeState(tx, alone(ref), 'maintenance');
     if (step.kind === 'check') return check(tx, components);
     await dropOpenChecks(tx, components);
+    const isUndo = step.kind === 'command' && step.operation === 'COMPENSATE';
+    for (const part of isUndo ? stoppedByUndo(components) : []) {
+      if (!(await hasNoWayBack(tx, part.ref, sources.payloads))) continue;
+      await failHost(tx, host, components, errors[0] ?? null, part.rollout.binary_name);
+      return { kind: 'end', outcome: 'failed' };
+    }
     if (step.kind === 'command') return send(tx, sources, host, step.part, step.operation);
     if (step.outcome === 'failed') await failHost(tx, host, components, errors[0] ?? null);
     else await passHost(tx, host, components);

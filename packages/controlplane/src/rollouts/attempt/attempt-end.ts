@@ -11,6 +11,8 @@ export interface CommandEvidence {
   readonly outcome: OperationOutcome | null;
   /** The agent's error message; empty when nothing went wrong. */
   readonly error: string;
+  /** The agent refused to undo the new release. */
+  readonly keptNewRelease?: boolean;
   /** Actions that the agent started, in order. */
   readonly begun: readonly string[];
 }
@@ -41,6 +43,8 @@ export interface AttemptEnd {
   readonly incident: 'upgrade_failed' | 'upgrade_rollback_failed' | null;
   /** The host runs the previous version again. */
   readonly undone: boolean;
+  /** No undo was begun, so the node is as the upgrade left it. */
+  readonly keptNewRelease?: boolean;
   /** Gives the failure its class, if the attempt's own command does not. */
   readonly errorCode?: string | null;
 }
@@ -53,7 +57,9 @@ export interface AttemptEnd {
  */
 export function evaluateAttemptEnd(evidence: AttemptEvidence): AttemptEnd {
   const end = endOf(evidence);
-  if (evidence.direction === 'upgrade') return end;
+  const isKept = (evidence.compensate?.outcome ? evidence.compensate : (evidence.confirmation ?? evidence.upgrade))
+    ?.keptNewRelease;
+  if (evidence.direction === 'upgrade') return isKept ? { ...end, keptNewRelease: true } : end;
   return { ...end, status: 'failed', incident: 'upgrade_rollback_failed' };
 }
 
@@ -76,6 +82,12 @@ export function endWithHost(
   }
   const end = failedRollback(`${messageOf(why)} ${compensate?.error || 'The agent did not undo this component.'}`);
   return isUpgrade ? end : { ...end, incident: 'upgrade_rollback_failed' };
+}
+
+/** The same, if the host is not undone because the old version of the component `oneWay` cannot run. */
+export function keptWithHost(why: Reason, oneWay: string): AttemptEnd {
+  const error = `${messageOf(why)} This component was not undone, because the old version of ${oneWay} cannot run after the new one. The host may run mixed versions.`;
+  return { ...failedRollback(error), keptNewRelease: true };
 }
 
 const UNTOUCHED = { status: 'failed', nodeState: 'prior', incident: null, undone: false } as const;
@@ -113,7 +125,7 @@ function endOf(evidence: AttemptEvidence): AttemptEnd {
         undone: true,
       };
     case 'refused':
-      return untouched('upgrade_refused', upgrade.error);
+      return upgrade.keptNewRelease ? failedRollback(upgrade.error) : untouched('upgrade_refused', upgrade.error);
     case 'failed_rollback':
       return failedRollback(upgrade.error);
     default:
@@ -139,7 +151,7 @@ function afterFailedValidation({ direction, compensate }: AttemptEvidence, healt
   return failedRollback(`${healthFailure} ${compensate.error}`.trim());
 }
 
-/** An `after_health` hook failed, and the agent either undid the attempt or failed to. */
+/** An `after_health` hook failed, and the agent undid the attempt, failed to, or left the node running. */
 function afterFailedConfirmation({ status, outcome, error }: CommandEvidence): AttemptEnd {
   const why = reason('health_failed', { error });
   if (outcome === 'rolled_back') {

@@ -2,7 +2,7 @@ import { isAtFault } from '@hoodcloud/domain/group/host-step';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Db } from '../../db/database.ts';
 import { skipNodes } from '../store/rollout-node-transition.ts';
-import { type AttemptEnd, type CommandEvidence, endWithHost, evaluateAttemptEnd } from './attempt-end.ts';
+import { type AttemptEnd, type CommandEvidence, endWithHost, evaluateAttemptEnd, keptWithHost } from './attempt-end.ts';
 import type { ComponentAttempt } from './host-attempt.ts';
 import type { Attempt } from './latest-attempts.ts';
 import { errorCode, failureMessage, loadEvidence, recordFailure } from './mark-node-failed.ts';
@@ -15,12 +15,14 @@ const UNSENT: CommandEvidence = { status: 'expired', outcome: null, error: '', b
 /**
  * Ends every attempt of a host that failed. A component that is at fault ends as it would alone, and the others name it.
  * @param error what kept the control plane from going on, if anything did
+ * @param oneWay the component whose old version cannot run, if the host was not undone for that reason
  */
 export async function failHost(
   tx: Db,
   host: Attempt,
   components: readonly ComponentAttempt[],
   error: string | null,
+  oneWay?: string,
 ): Promise<void> {
   const isLeftAsItIs = components.some(
     ({ check }) => check === 'abandoned' || (check === 'failed' && host.row.attempt_direction === 'rollback'),
@@ -43,7 +45,8 @@ export async function failHost(
   const begun = components.filter(({ hasBegun }) => hasBegun);
   for (const attempt of begun.some(({ row }) => row.id === host.row.id) ? begun : [host, ...begun]) {
     if (ends.has(attempt)) continue;
-    const end = endWithHost(await loadEvidence(tx, attempt.ref, attempt.row, null), why, !isLeftAsItIs);
+    const evidence = await loadEvidence(tx, attempt.ref, attempt.row, null);
+    const end = oneWay && evidence.upgrade ? keptWithHost(why, oneWay) : endWithHost(evidence, why, !isLeftAsItIs);
     ends.set(attempt, { ...end, errorCode: culprit ? await errorCode(tx, culprit.ref) : null });
   }
   const ofHost = hostEnd([...ends.values()]);

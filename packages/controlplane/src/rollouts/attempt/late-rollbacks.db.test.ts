@@ -25,10 +25,10 @@ const sources = {
 let scenes = 0;
 
 /** An attempt whose agent has reported that a read-only disk stopped its rollback. */
-async function stuck(direction: 'upgrade' | 'rollback' = 'upgrade') {
+async function stuck(direction: 'upgrade' | 'rollback' = 'upgrade', rollout = {}) {
   const { db } = database;
   const name = `stuck-${++scenes}`;
-  const rolloutId = await insertRollout(db, { chain_profile_id: name, status: 'running' });
+  const rolloutId = await insertRollout(db, { chain_profile_id: name, status: 'running', ...rollout });
   const nodeId = await insertNode(db, { name, chain_profile_id: name });
   const begun = { status: 'in_progress', attempt_count: 1, requested_attempt: 1 } as const;
   const rowId = await insertRolloutNode(db, rolloutId, nodeId, begun);
@@ -89,6 +89,14 @@ it('undoes an upgrade that the agent resumed because it could not record the fai
   expect(await findCommand(db, ref, 'COMPENSATE')).toMatchObject({ status: 'pending', heartbeat_timeout_ms: null });
   await report(Outcome.ROLLED_BACK, 'COMPENSATE');
   expect(await seen()).toMatchObject({ ...ROLLED_BACK, incidents: [{ status: 'resolved' }] });
+});
+
+it('leaves a resumed upgrade running if its old version cannot run', async () => {
+  const { db, ref, report, seen, end } = await stuck('upgrade', { migration_type: 'breaking' });
+  await report(Outcome.COMPLETED);
+  await end();
+  expect(await seen()).toMatchObject(STUCK);
+  expect(await findCommand(db, ref, 'COMPENSATE')).toBeNull();
 });
 
 it("keeps the incident of a rollout's rollback, whose undo leaves the unwanted version", async () => {

@@ -15,6 +15,7 @@ import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { evaluateAttemptEnd } from './attempt-end.ts';
 import { readRollout } from './latest-attempts.ts';
 import { loadEvidence, recordPreviousVersion } from './mark-node-failed.ts';
+import { hasNoWayBack } from './one-way.ts';
 import { writeCommands } from './write-commands.ts';
 
 const ACTOR = 'system:late-rollbacks';
@@ -71,9 +72,13 @@ async function takeResult(tx: Db, sources: TargetSources, ref: AttemptRef, row: 
     return;
   }
   // A read-only disk kept the agent from recording the failure, and after a reboot it resumed the upgrade. That version
-  // has had no health check and is reported as failed, so it is undone.
+  // has had no health check and is reported as failed, so it is undone if it can be. Otherwise its incident stays open.
   const second = resultOf({ result: (await findCommand(tx, ref, 'UPGRADE'))?.late_result });
-  if (second?.outcome === Outcome.COMPLETED && evidence.compensate === null) {
+  if (
+    second?.outcome === Outcome.COMPLETED &&
+    evidence.compensate === null &&
+    !(await hasNoWayBack(tx, ref, sources.payloads))
+  ) {
     await writeCommands(tx, sources, 'COMPENSATE', rollout, [row]);
   }
 }

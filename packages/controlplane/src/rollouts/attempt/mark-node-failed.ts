@@ -7,6 +7,7 @@ import { isAbandoned } from '@hoodcloud/domain/rollout/decide/decide-next';
 import { type AgentCommandRow, findCommand, resultOf, whyLeftDown } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { type Database, type Db, json } from '../../db/database.ts';
+import type { PayloadCipher } from '../../db/payload-cipher.ts';
 import { findValidation } from '../../health-checks/attempt-checks.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { leaveMaintenance } from '../../nodes/node-transition.ts';
@@ -19,6 +20,7 @@ import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/
 import { type AttemptEnd, type AttemptEvidence, type CommandEvidence, evaluateAttemptEnd } from './attempt-end.ts';
 import { readRollout, takeResults } from './latest-attempts.ts';
 import { priorState } from './node-upgrade-steps.ts';
+import { hasNoWayBack } from './one-way.ts';
 
 type Row = Pick<RolloutNodeRow, 'previous_version' | 'previous_installed_checksum'>;
 type Report = Pick<CommandResult, 'outcome' | 'installedChecksum' | 'runningChecksum'>;
@@ -31,7 +33,12 @@ const MAX_DOWNTIME_MS = 2 ** 31 - 1;
  * Spec `MarkNodeUpgradeFailed`: finishes an unsuccessful attempt. One transaction records the status, phase, node state
  * and installed version, opens an incident if an operator is needed, and wakes the rollout. Idempotent.
  */
-export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error: string | undefined): Promise<void> {
+export async function markNodeUpgradeFailed(
+  db: Database,
+  ref: AttemptRef,
+  error: string | undefined,
+  payloads?: PayloadCipher,
+): Promise<void> {
   await db.transaction().execute(async (tx) => {
     const row = await lockRolloutNode(tx, ref);
     if (row?.attempt_count !== ref.attempt) return;
@@ -39,7 +46,10 @@ export async function markNodeUpgradeFailed(db: Database, ref: AttemptRef, error
     await takeResults(tx, [ref]);
     const evidence = await loadEvidence(tx, ref, row, error ?? null);
     const end = evaluateAttemptEnd(evidence);
-    await recordFailure(tx, ref, row, end);
+    // An agent that returns too late undoes its upgrade, unless the old version cannot run.
+    const isCutOff = evidence.upgrade?.status === 'expired' && (row.upgrade_phase ?? 'PREPARING') !== 'PREPARING';
+    const mayStay = isCutOff && (await hasNoWayBack(tx, ref, payloads));
+    await recordFailure(tx, ref, row, mayStay ? { ...end, incident: 'upgrade_failed' } : end);
   });
 }
 
@@ -122,9 +132,16 @@ function commandEvidence(command: AgentCommandRow | null): CommandEvidence | nul
   if (!command) return null;
   const second = command.outcome === 'failed_rollback' ? resultOf({ result: command.late_result }) : null;
   const isUndone = second?.outcome === Outcome.ROLLED_BACK;
-  const { errorMessage = '', steps = [] } = (isUndone ? second : resultOf(command)) ?? {};
+  const { errorCode: code, errorMessage = '', steps = [] } = (isUndone ? second : resultOf(command)) ?? {};
   const begun = steps.map(({ actionName }) => actionName);
-  return { status: command.status, outcome: isUndone ? 'rolled_back' : command.outcome, error: errorMessage, begun };
+  const keptNewRelease = code === 'left_running' || code === 'attempt_confirmed';
+  return {
+    status: command.status,
+    outcome: isUndone ? 'rolled_back' : command.outcome,
+    error: errorMessage,
+    begun,
+    keptNewRelease,
+  };
 }
 
 /**
@@ -186,7 +203,9 @@ async function raiseIncident(
     (await findCommand(tx, ref, 'COMPENSATE')) ??
     (await findCommand(tx, ref, 'CONFIRM')) ??
     (await findCommand(tx, ref, 'UPGRADE'));
-  const runs = whatRuns(rollout.target_version, row, resultOf(last) ?? null);
+  const runs = end.keptNewRelease
+    ? `The node was left untouched on ${rollout.target_version}.`
+    : whatRuns(rollout.target_version, row, resultOf(last) ?? null);
   await openIncident(tx, {
     category,
     severity: 'critical',

@@ -31,7 +31,7 @@ export function nodeUpgradeActivities(db: Database, sources: TargetSources): Nod
     UpdateNodeBinaryVersion: sharedStep<NextHealthCheck>((all) => updateNodeBinaryVersion(db, all)),
     WaitForHealthValidation: async ({ validationId }) => (await validationEnd(db, validationId)) ?? waitForRelay(),
     MarkNodeUpgradeSucceeded: sharedStep<void>((all) => markNodeUpgradeSucceeded(db, all)),
-    MarkNodeUpgradeFailed: ({ error, ...ref }) => markNodeUpgradeFailed(db, ref, error),
+    MarkNodeUpgradeFailed: ({ error, ...ref }) => markNodeUpgradeFailed(db, ref, error, sources.payloads),
   });
 }
 

@@ -10,6 +10,7 @@ import {
   type HealthProbes,
   IfDown,
   LinkPolicy,
+  OneWay,
   Operation,
   SignaturePolicySchema,
   type UpgradePayload,
@@ -36,7 +37,7 @@ import { dryStartOf, signaturesOf, type UpgradeSteps, withPresetBudgets } from '
 import type { RolloutNodeRow, RolloutRow } from '../store/rollout-row.ts';
 import { releaseSpecOf } from './release-spec.ts';
 import type { CommandConfig } from './rollback-configs.ts';
-import { checkpointPolicyOf } from './rollout-checkpoints.ts';
+import { checkpointPolicyOf, leavesOneWayData } from './rollout-checkpoints.ts';
 import { storedHooks } from './rollout-hooks.ts';
 import { type NamedArtifacts, targetArtifacts } from './target-artifacts.ts';
 import { wireArtifact } from './wire-artifact.ts';
@@ -81,7 +82,7 @@ export function commandBudgetMs(
 
 /** The fields of a rollout's row, or of a plan's draft, from which a command is built. */
 export type CommandRollout = NamedArtifacts &
-  Partial<Pick<RolloutRow, 'activation' | 'migration_type' | 'manifest_key'>> &
+  Partial<Pick<RolloutRow, 'activation' | 'migration_type' | 'manifest_key' | 'strategy' | 'start_at_height'>> &
   Pick<
     RolloutRow,
     | 'upgrade_id'
@@ -256,6 +257,7 @@ export function upgradePayload(input: CommandInput): Buffer {
       : { undoesAttemptId: input.undoesAttemptId ?? '', hooks: wireHooks(input.rollbackHooks ?? []) }),
     ...(input.fork && isUpgrade && { fork: { height: BigInt(input.fork.height), planName: input.fork.plan ?? '' } }),
     ...(checkpoint && { checkpoint: { ...checkpoint, timeoutMs } }),
+    oneWay: isUpgrade ? oneWayOf(input) : OneWay.UNSPECIFIED,
     undoConfirmed: input.undoConfirmed ?? false,
     restoreData: input.restoreData ?? DataRestore.UNSPECIFIED,
     ifDown: input.ifDown ?? IfDown.UNSPECIFIED,
@@ -267,6 +269,12 @@ export function upgradePayload(input: CommandInput): Buffer {
       isUpgrade && rollout.drift_policy === 'fail' && releaseSpecOf(rollout).refuse_first_write === true,
   });
   return encodeUpgradePayload({ ...payload, requiredCapabilities: requiredCapabilities(payload) });
+}
+
+function oneWayOf({ rollout, row, fork, preset }: CommandInput): OneWay {
+  if (rollout.binary_name === AGENT_BINARY_NAME) return OneWay.UNSPECIFIED;
+  if (fork || (rollout.start_at_height && rollout.strategy === 'all_at_once')) return OneWay.FORK;
+  return leavesOneWayData(rollout, preset ?? null, row.previous_version) ? OneWay.DATA : OneWay.UNSPECIFIED;
 }
 
 /** The capabilities that the UPGRADE to an artifact will need, from the fields that do not depend on the node. */

@@ -2033,6 +2033,13 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
   undoConfirmed: boolean;
 
   /**
+   * For an UPGRADE. Once the new release runs, the agent does not by itself stop it for an old one that cannot run.
+   *
+   * @generated from field: hoodcloud.agent.v1.OneWay one_way = 51;
+   */
+  oneWay: OneWay;
+
+  /**
    * For a STAGE: only download and verify the release, ahead of the node's batch. No UNSTAGE follows, so the agent
    * discards it after some hours. It never replaces a staged upgrade.
    *
@@ -3584,6 +3591,37 @@ export enum NodeDeparture {
  * Describes the enum hoodcloud.agent.v1.NodeDeparture.
  */
 export declare const NodeDepartureSchema: GenEnum<NodeDeparture>;
+
+/**
+ * Why the old release cannot run after the new one has.
+ *
+ * @generated from enum hoodcloud.agent.v1.OneWay
+ */
+export enum OneWay {
+  /**
+   * @generated from enum value: ONE_WAY_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * It cannot use the newer data, so it needs a checkpoint.
+   *
+   * @generated from enum value: ONE_WAY_DATA = 1;
+   */
+  DATA = 1,
+
+  /**
+   * It cannot follow the chain, with any data.
+   *
+   * @generated from enum value: ONE_WAY_FORK = 2;
+   */
+  FORK = 2,
+}
+
+/**
+ * Describes the enum hoodcloud.agent.v1.OneWay.
+ */
+export declare const OneWaySchema: GenEnum<OneWay>;
 
 /**
  * What an upgrade does with a validator that it finds crashed.
