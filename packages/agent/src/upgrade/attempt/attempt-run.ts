@@ -21,6 +21,7 @@ import { type ServiceEnvironment, serviceOf } from '../record/service-of.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { stepsOf } from './attempt-steps.ts';
 import { Draining, type Rotation } from './draining.ts';
+import { mustKeepRunning } from './one-way.ts';
 import { runErrorSteps } from './rollback-hooks.ts';
 import { reserveOf } from './rollback-reserve.ts';
 
@@ -67,6 +68,9 @@ export async function runAttempt(
     progress: record.progress,
     save: () => store.save(record),
     onSaveFailed,
+    // Without an action, every step has succeeded and only the record could not be written.
+    keepsChanges: async ({ action }) =>
+      (way === 'confirmation' || action === null) && mustKeepRunning(record, component),
     beforeUndo: async () => {
       await keepLog(environment, component, record);
       await runErrorSteps(execution, hooks);
