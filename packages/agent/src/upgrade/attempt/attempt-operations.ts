@@ -31,7 +31,7 @@ import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts'
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { stepsOf } from './attempt-steps.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
-import { alreadyConfirmed, hasNoWayBack, leftRunning, requireUndoable } from './one-way.ts';
+import { alreadyConfirmed, leftRunning, oldVersionCannotRun, requireUndoable } from './one-way.ts';
 import { completeIfDoneLocally } from './repeated-rollback.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
@@ -312,7 +312,7 @@ export class AttemptOperations {
     const { changes } = await stepsOf({ ...this.#environment, ...order, record });
     const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, changes);
     const hasExpired = operation === 'UPGRADE' && unfinished && this.#environment.now() > order.deadlineAtMs;
-    if (hasExpired && !(await hasNoWayBack(record, order.component))) {
+    if (hasExpired && !(await oldVersionCannotRun(record, order.component))) {
       goBackFromHere(
         record,
         'expired',

@@ -5,7 +5,7 @@ import type { Component } from '../executor/action.ts';
 import { type AttemptRecord, payloadOf } from '../record/attempt-record.ts';
 
 /** Whether the attempt has come as far as the start of a release after which the old one cannot run. */
-export async function hasNoWayBack(record: AttemptRecord, { checkpoints }: Component): Promise<boolean> {
+export async function oldVersionCannotRun(record: AttemptRecord, { checkpoints }: Component): Promise<boolean> {
   const isUpgrade = record.restart === undefined && record.undoes === undefined;
   if (!isUpgrade || !record.progress.steps.some(({ name }) => name === 'start_node')) return false;
   const cause = oneWayCauseOf(payloadOf(record));
@@ -14,7 +14,7 @@ export async function hasNoWayBack(record: AttemptRecord, { checkpoints }: Compo
 
 /** Whether an undo would stop a node that it cannot bring back. One whose status is unreadable may be running. */
 export async function mustKeepRunning(record: AttemptRecord, component: Component): Promise<boolean> {
-  if (!(await hasNoWayBack(record, component))) return false;
+  if (!(await oldVersionCannotRun(record, component))) return false;
   return (await component.runtime.status().catch(() => null))?.runningChecksum !== null;
 }
 

@@ -12,7 +12,7 @@ import { failHost } from './fail-host.ts';
 import { type ComponentAttempt, lockComponents } from './host-attempt.ts';
 import { type Attempt, hasEnded, lockAttempts, takeResults } from './latest-attempts.ts';
 import { markNodeUpgradeSucceeded, sendUpgradeCommand, updateNodeState } from './node-upgrade-steps.ts';
-import { hasNoWayBack } from './one-way.ts';
+import { oldVersionCannotRun } from './one-way.ts';
 import type { Attempts } from './shared-step.ts';
 import { updateNodeBinaryVersion } from './update-binary-version.ts';
 
@@ -46,7 +46,7 @@ export function advanceHost(
     await dropOpenChecks(tx, components);
     const isUndo = step.kind === 'command' && step.operation === 'COMPENSATE';
     for (const part of isUndo ? stoppedByUndo(components) : []) {
-      if (!(await hasNoWayBack(tx, part.ref, sources.payloads))) continue;
+      if (!(await oldVersionCannotRun(tx, part.ref, sources.payloads))) continue;
       await failHost(tx, host, components, errors[0] ?? null, part.rollout.binary_name);
       return { kind: 'end', outcome: 'failed' };
     }

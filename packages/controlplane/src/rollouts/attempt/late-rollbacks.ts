@@ -15,7 +15,7 @@ import type { TargetSources } from '../targets/evaluate-targets.ts';
 import { evaluateAttemptEnd } from './attempt-end.ts';
 import { readRollout } from './latest-attempts.ts';
 import { loadEvidence, recordPreviousVersion } from './mark-node-failed.ts';
-import { hasNoWayBack } from './one-way.ts';
+import { oldVersionCannotRun } from './one-way.ts';
 import { writeCommands } from './write-commands.ts';
 
 const ACTOR = 'system:late-rollbacks';
@@ -77,7 +77,7 @@ async function takeResult(tx: Db, sources: TargetSources, ref: AttemptRef, row: 
   if (
     second?.outcome === Outcome.COMPLETED &&
     evidence.compensate === null &&
-    !(await hasNoWayBack(tx, ref, sources.payloads))
+    !(await oldVersionCannotRun(tx, ref, sources.payloads))
   ) {
     await writeCommands(tx, sources, 'COMPENSATE', rollout, [row]);
   }

@@ -20,7 +20,7 @@ import { lockRolloutNode, type RolloutNodeRow, type RolloutRow } from '../store/
 import { type AttemptEnd, type AttemptEvidence, type CommandEvidence, evaluateAttemptEnd } from './attempt-end.ts';
 import { readRollout, takeResults } from './latest-attempts.ts';
 import { priorState } from './node-upgrade-steps.ts';
-import { hasNoWayBack } from './one-way.ts';
+import { oldVersionCannotRun } from './one-way.ts';
 
 type Row = Pick<RolloutNodeRow, 'previous_version' | 'previous_installed_checksum'>;
 type Report = Pick<CommandResult, 'outcome' | 'installedChecksum' | 'runningChecksum'>;
@@ -48,7 +48,7 @@ export async function markNodeUpgradeFailed(
     const end = evaluateAttemptEnd(evidence);
     // An agent that returns too late undoes its upgrade, unless the old version cannot run.
     const isCutOff = evidence.upgrade?.status === 'expired' && (row.upgrade_phase ?? 'PREPARING') !== 'PREPARING';
-    const mayStay = isCutOff && (await hasNoWayBack(tx, ref, payloads));
+    const mayStay = isCutOff && (await oldVersionCannotRun(tx, ref, payloads));
     await recordFailure(tx, ref, row, mayStay ? { ...end, incident: 'upgrade_failed' } : end);
   });
 }

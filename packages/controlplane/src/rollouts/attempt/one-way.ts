@@ -7,7 +7,7 @@ import { type PayloadCipher, PLAIN_PAYLOADS } from '../../db/payload-cipher.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 
 /** Whether the attempt may have started a release after which the old one cannot run. */
-export async function hasNoWayBack(
+export async function oldVersionCannotRun(
   db: Db,
   ref: AttemptRef,
   payloads: PayloadCipher = PLAIN_PAYLOADS,
