@@ -43,7 +43,7 @@ async function rolloutThatIs(status: RolloutStatus): Promise<{ id: string; node:
   for (const [batch, name] of ['succeeded', 'failed', 'pending'].entries()) {
     const node = await insertNode(api.database.db, { name: `${chain}-${name}`, chain_profile_id: chain });
     const row = { batch_index: batch, status: name as 'pending', attempt_count: name === 'pending' ? 0 : 1 };
-    await insertRolloutNode(api.database.db, id, node, row);
+    await insertRolloutNode(api.database.db, id, node, { ...row, previous_checksum: `sha256:${'a'.repeat(64)}` });
   }
   return { id, node: (name) => `${chain}-${name}` };
 }

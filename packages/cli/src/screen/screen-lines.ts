@@ -39,9 +39,10 @@ export function progressLine(rollout: RolloutDetail, nodes: readonly RolloutNode
   return `${progressOf(rollout)}${height === null ? '' : ` · chain height ${height}`}`;
 }
 
-/** The median height of the rollout's nodes; null when none reports one. */
+/** The median height of the rollout's nodes that are up, or of all while none is; null when none reports one. */
 export function bestHeight(nodes: readonly RolloutNodeView[]): number | null {
-  return medianOf(nodes.map(({ height }) => height));
+  const up = nodes.filter((node) => node.online && node.node_state !== 'down' && !node.left_stopped);
+  return medianOf(up.map(({ height }) => height)) ?? medianOf(nodes.map(({ height }) => height));
 }
 
 function toneOf({ status, regression }: RolloutNodeView): Tone {

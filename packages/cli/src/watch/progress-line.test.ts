@@ -15,6 +15,15 @@ it('shows progress, active nodes and waiting reasons in one line', () => {
   );
 });
 
+it.each([{ node_state: 'down' }, { online: false }, { left_stopped: true }])(
+  'leaves out the height of a node with %o',
+  (gone) => {
+    const nodes = [rolloutNodeView({ ...gone, height: 36 }), rolloutNodeView({ height: 102 })];
+    expect(renderProgressLine(rolloutView(), nodes)).toContain('chain height 102');
+    expect(renderProgressLine(rolloutView(), nodes.slice(0, 1))).toContain('chain height 36');
+  },
+);
+
 it('says what a health check waits for', () => {
   const why = [reasonView('health_window', { until: '2026-01-01T00:01:00Z' })];
   const checked = rolloutNodeView({ status: 'validating', why });

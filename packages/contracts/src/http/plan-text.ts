@@ -67,7 +67,7 @@ export function planFacts(plan: RolloutPlanView): Fact[] {
     ['On failure', failuresText(plan)],
     ['Duration', estimateText(plan)],
     ['First start', scheduleText(plan)],
-    ['Availability', plan.shares.map(shareText).join(' ') || undefined],
+    ['Availability', [...new Set(plan.shares.map(shareText))].join(' ') || undefined],
   ];
 }
 

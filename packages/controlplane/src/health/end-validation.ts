@@ -1,6 +1,7 @@
 import type { HealthInput } from '@hoodcloud/domain/health/health-input';
 import type { HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Database, Db } from '../db/database.ts';
 import { finishCheck, noteStalled } from '../health-checks/check-results.ts';
 import { resolveIncidentOf } from '../incidents/incident-service.ts';
@@ -56,7 +57,7 @@ export async function endValidation(
         'A rollback does not remove keys: check them now.',
       );
     } else if (verdict.kind === 'failed' && showsLife(input) && !isAboutSigning(reasons)) {
-      await openStalled(tx, validation, { reasons }, 'runs the new version but did not pass its health check in time');
+      await openStalled(tx, validation, { reasons }, 'ran the new version but did not pass its health check in time');
     }
     if (verdict.kind === 'healthy' && validation.stalledAt !== null) {
       for (const isCritical of [false, true]) {
@@ -100,13 +101,11 @@ function askOperator(tx: Db, validation: OpenValidation, stall: Stall): Promise<
           'has neither passed nor failed its health check',
           `wait, ${accept}, roll it back (rollback) or leave it as it is (cancel)`,
         ];
-  return openStalled(
-    tx,
-    validation,
-    stall,
-    what,
-    `The node was not stopped, and the check continues. Read its log, then ${choices}.`,
-  );
+  // A finished rollout takes no answer, so its check ends here.
+  const advice = isEndedRollout(validation.rolloutStatus)
+    ? 'The node was not stopped. Its rollout has finished, so the check ends. Read its log, then resolve this incident or roll out a fix.'
+    : `The node was not stopped, and the check continues. Read its log, then ${choices}.`;
+  return openStalled(tx, validation, stall, what, advice);
 }
 
 /** Whether the wait has elapsed and the process is still running: stuck, not crashed (spec "upgrade_stalled"). */

@@ -151,6 +151,20 @@ it('raises upgrade_stalled when the wait is over and the node is running but has
   expect(incidents[0]?.summary).toMatch(/has neither passed nor failed its health check\. Its health is unknown/);
 });
 
+it('advises no command that a finished rollout would refuse', async () => {
+  const { node, id } = await upgradedNode();
+  const { rollout_id } = await fixture.validationRow(id);
+  await fixture.db
+    .updateTable('rollouts')
+    .set({ status: 'completed', ended_at: new Date() })
+    .where('id', '=', rollout_id)
+    .execute();
+  await validator.run(fixture.at(61));
+  const [{ summary }] = await incidentsOf(node.nodeId);
+  expect(summary).toContain('Its rollout has finished');
+  expect(summary).not.toContain('force');
+});
+
 it('waits for a heartbeat past the time, then asks a person', async () => {
   const { node, id } = await upgradedNode();
   await validator.run(fixture.at(31));

@@ -22,6 +22,6 @@ export async function validatorWarnings(
   if (down.length === 0) return warnings;
   return [
     ...warnings,
-    `Down: ${namesText(down.map(({ name }) => name))}. A validator that has crashed will be started, and one that was stopped or disabled stays down. If a standby signs with its key, first run \`hoodcloud-agent stop-node ${binaryName}\` on its host.`,
+    `Down: ${namesText(down.map(({ name }) => name))}. A validator that has crashed will be started, unless a host note says otherwise. One that was stopped or disabled stays down. If a standby signs with its key, first run \`hoodcloud-agent stop-node ${binaryName}\` on its host.`,
   ];
 }

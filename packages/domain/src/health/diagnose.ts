@@ -97,7 +97,9 @@ function byProgress(seen: Observation, last: HealthReading, until: number, input
   if (answered.some((one) => isCatchingUp(one) && now < one.receivedAt + policy.graceMs)) {
     return { evidence: 'progressing', until: input.commandEndedAt + policy.catchUpMs };
   }
-  if (!shows(seen, ...SETTLING) || progress === 'unexplained') return WORSE;
+  // The chain's own record outweighs a readiness metric. CometBFT's, for one, leaves out the votes for nil.
+  const doesItsDuty = proof.kind === 'signed' && symptoms.every(({ code }) => code === 'not_ready');
+  if (!(doesItsDuty || shows(seen, ...SETTLING)) || progress === 'unexplained') return WORSE;
   // The height is decided by a later heartbeat.
   if (progress === 'undecided') return { evidence: 'inconclusive', until: now + policy.maxReadingAgeMs };
   return { evidence: 'progressing', until };

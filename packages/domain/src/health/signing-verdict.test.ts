@@ -62,6 +62,15 @@ describe('a validator that signed before', () => {
     ['halts its chain', { ...validator(), stallsAt: 0, reading: { ownVote: false } }, 'failed stopped_signing'],
   ])('and %s', (_, after, expected) => expect(outcome(upgrade(after))).toBe(expected));
 
+  test.each([
+    [100, 'healthy health_passed'],
+    [Infinity, 'stalled not_ready'],
+  ])('is not stopped while it signs and follows its chain, but is not ready until second %d', (readyAt, expected) => {
+    const before = { readingAt: (at) => ({ ...validator().readingAt(at), ready: true }) };
+    const readingAt = (at) => ({ ...validator().readingAt(at), ready: at > readyAt });
+    expect(outcome(upgrade({ readingAt }, { before, policy: { checksReady: true } }))).toBe(expected);
+  });
+
   test('is not rolled back across a fork', () => {
     expect(outcome(upgrade(validator(missing(0)), { policy: { kind: 'fork' } }))).toBe('stalled stopped_signing');
   });

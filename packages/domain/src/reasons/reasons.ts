@@ -234,7 +234,7 @@ export const REASONS = {
   internal_error: { severity: 'critical', sentence: 'The control plane failed: {error}' },
   // a node
   batch_started: { severity: 'info', sentence: 'Starting in batch {batch}.' },
-  agent_completed: { severity: 'info', sentence: 'The agent has installed and started {version}.' },
+  agent_completed: { severity: 'info', sentence: 'The agent has installed {version}.' },
   health_passed: { severity: 'info', sentence: 'Health check passed.{signing?}{detail?}' },
   validation_skipped: { severity: 'warning', sentence: 'The health check was skipped (skip_validation).' },
   already_at_target: { severity: 'info', sentence: 'The node already runs the target version.' },

@@ -80,7 +80,7 @@ export class StartEvaluator {
     if (view.activeState === 'failed') return describeEnd(view);
     if (view.activeState !== 'inactive' || view.jobQueued) return undefined;
     if (view.conditionCheckedAt === this.#conditionsCheckedBefore) {
-      return 'a unit that it requires did not start, so systemd dropped the job';
+      return 'somebody stopped it, or a unit that it requires did not start';
     }
     return view.conditionMet ? describeEnd(view) : 'a condition of the unit was not met';
   }

@@ -82,6 +82,8 @@ describe('the end of a rollout that skipped nodes', () => {
   it('adds nothing for nodes that run the target already', () => {
     expect(messageOf(allNodesEnded(done))).toBe('All nodes have finished: 1 succeeded, 1 skipped.');
     expect(severityOf(allNodesEnded(done))).toBe('info');
+    const standby = { ...done[0], nodeId: 'standby', status: 'succeeded', statusReason: 'left_stopped' };
+    expect(messageOf(allNodesEnded([...done, standby]))).toMatch(/Left stopped, without a health check: standby\.$/);
   });
 
   it('stays short for a large fleet', () => {

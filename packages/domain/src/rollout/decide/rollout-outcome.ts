@@ -60,13 +60,19 @@ function detail(sentences: readonly string[]): Reason['params'] {
   return sentences.length === 0 ? {} : { detail: sentences.join(' ') };
 }
 
-/** How many skipped nodes still need the upgrade, and why they were skipped. */
+/** How many skipped nodes still need the upgrade, why they were skipped, and which nodes are down. */
 function notUpgraded(rows: Rows): Reason['params'] {
   const left = rows.filter((row) => row.status === 'skipped' && needsUpgrade(row.statusReason));
-  const waiting = listed(
-    'Down since before a fork, and left on the binary that syncs to it',
-    rows.filter((row) => BEFORE_FORK.some((code) => code === row.statusReason)),
-  );
+  const waiting = [
+    ...listed(
+      'Down since before a fork, and left on the binary that syncs to it',
+      rows.filter((row) => BEFORE_FORK.some((code) => code === row.statusReason)),
+    ),
+    ...listed(
+      'Left stopped, without a health check',
+      rows.filter((row) => row.status === 'succeeded' && row.statusReason === 'left_stopped'),
+    ),
+  ];
   if (left.length === 0) return detail(waiting);
   const labelOf = ({ statusReason }: RolloutNodeFacts) => SKIP_LABELS[statusReason ?? ''] ?? 'not started';
   const causes = [...new Set(left.map(labelOf))].map((label) => {
