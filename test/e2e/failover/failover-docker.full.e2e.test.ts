@@ -1,6 +1,6 @@
 import { dockerAvailable } from '@hoodcloud/testkit/docker-lab/docker-lab';
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { Failover, untilCrossedLate } from './failover-steps.ts';
+import { expectEarlyCopyIsNotLoaded, Failover, untilCrossedLate } from './failover-steps.ts';
 import { type StandbyPair, type StartedRollout, startStandbyPair } from './standby-pair.ts';
 
 describe.skipIf(!dockerAvailable())('a validator under Docker that has failed over to its standby', () => {
@@ -10,10 +10,14 @@ describe.skipIf(!dockerAvailable())('a validator under Docker that has failed ov
 
   beforeAll(async () => {
     pair = await startStandbyPair('fd', 'docker');
-    await pair.runtime.stop(pair.b.host);
-    failover = await Failover.perform(pair, pair.a, pair.b);
   }, 1_200_000);
   afterAll(() => pair?.dispose());
+
+  it('is not joined by a standby that got the key too early', () => expectEarlyCopyIsNotLoaded(pair));
+
+  it('fails over', async () => {
+    failover = await Failover.perform(pair, pair.a, pair.b);
+  });
 
   describe('with the crashed container left in place, has one signer', () => {
     it('through a patch and its rollback', () => failover.patchAndRollBack('v1', 'v1.0.2'));

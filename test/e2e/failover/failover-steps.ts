@@ -151,6 +151,28 @@ export class Failover {
   }
 }
 
+/** Copies the key to a running standby while the primary signs, tries a patch and a start, and leaves the standby stopped. */
+export async function expectEarlyCopyIsNotLoaded(pair: StandbyPair): Promise<void> {
+  const { a, b, plane } = pair;
+  const keyFile = `${home}/config/priv_validator_key.json`;
+  const ownKey = await b.host.readFile(keyFile);
+  const agent = (...words: string[]) => b.host.must('node', AGENT_ON_HOST.program, ...words);
+  await b.host.writeFile(keyFile, await a.host.readFile(keyFile), 0o600);
+  await b.host.must('chown', `--reference=${home}`, keyFile);
+  const patch = await rollOut(pair, 'v1', 'v1.0.1', {}, ...TOGETHER);
+  const { rowOf, status } = await untilRollout(pair, patch, 'to stop', (rollout) => rollout.status !== 'running');
+  expect(rowOf(b)?.error_message).toContain('would load another validator key');
+  if (status === 'paused') await plane.hoodctl.does('rollout', 'cancel', patch.id, '--reason', 'a test');
+
+  const isBanned = async () => (await agent('status')).includes('has loaded the same validator key');
+  await agent('stop-node', 'forkd');
+  await until('the ban', isBanned);
+  await expect(agent('start-node', 'forkd')).rejects.toThrow('two signers');
+  expect(await blocksWithEvidence(pair)).toEqual([]);
+  await b.host.writeFile(keyFile, ownKey, 0o600);
+  await until('the end of the ban', async () => !(await isBanned()));
+}
+
 /** Waits until a fork's rollout, which has ended, has upgraded the node after all. */
 export async function untilCrossedLate(pair: StandbyPair, fork: StartedRollout, node: FleetNode): Promise<void> {
   await untilRollout(pair, fork, `to succeed on ${node.host.name}`, ({ rowOf }) => rowOf(node)?.status === 'succeeded');

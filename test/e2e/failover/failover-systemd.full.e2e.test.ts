@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { Failover, untilCrossedLate } from './failover-steps.ts';
+import { expectEarlyCopyIsNotLoaded, Failover, untilCrossedLate } from './failover-steps.ts';
 import { type StandbyPair, type StartedRollout, startStandbyPair } from './standby-pair.ts';
 
 const { home, unit } = FORKD_ON_HOST;
@@ -14,10 +14,14 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
 
   beforeAll(async () => {
     pair = await startStandbyPair('fs', 'systemd');
-    await pair.runtime.stop(pair.b.host);
-    failover = await Failover.perform(pair, pair.a, pair.b);
   }, 1_200_000);
   afterAll(() => pair?.dispose());
+
+  it('is not joined by a standby that got the key too early', () => expectEarlyCopyIsNotLoaded(pair));
+
+  it('fails over', async () => {
+    failover = await Failover.perform(pair, pair.a, pair.b);
+  });
 
   describe('with the failed unit left enabled, has one signer', () => {
     it('through a patch and its rollback', () => failover.patchAndRollBack('v1', 'v1.0.2'));

@@ -3,6 +3,7 @@ import { Checkpoints } from '../checkpoint/checkpoints.ts';
 import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../config/agent-config.ts';
 import { hostStateDir } from '../config/host-nodes.ts';
 import { FileHashes } from '../host/file-hash.ts';
+import { loadedKeyFile } from '../lifecycle/state-file.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
 import type { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import type { GatewayFiles } from '../runtime/artifacts/download/download-policy.ts';
@@ -14,6 +15,7 @@ import { Systemctl } from '../runtime/systemd/systemctl.ts';
 import { type ReleaseUnit, SystemdAdapter } from '../runtime/systemd/systemd-adapter.ts';
 import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
+import { KeyFileWatch } from '../signing/cometbft/key-file-watch.ts';
 import { doubleSignCheckOf } from '../signing/cometbft/sign-check-height.ts';
 import { NodeMove } from '../state/node-move.ts';
 import type { Component } from '../upgrade/executor/action.ts';
@@ -92,8 +94,18 @@ function runsInContainer(component: ComponentConfig): component is ContainerComp
 export function componentFor(config: AgentConfig, component: ComponentConfig, shared: SharedByAdapters): Component {
   const { binary_name: binaryName, data_dir: dataDir, backup_dir: backupHome } = component;
   const move = isOwnComponent(component) ? undefined : new NodeMove(config.state_dir);
-  const doubleSignCheck = doubleSignCheckOf({ probes: new ComponentProbes(component), dataDir });
-  return { binaryName, dataDir, backupHome, move, doubleSignCheck, runtime: adapterFor(config, component, shared) };
+  const node = { probes: new ComponentProbes(component), dataDir };
+  const doubleSignCheck = doubleSignCheckOf(node);
+  const keys = new KeyFileWatch(node, loadedKeyFile(config.state_dir, binaryName));
+  return {
+    binaryName,
+    dataDir,
+    backupHome,
+    move,
+    doubleSignCheck,
+    keys,
+    runtime: adapterFor(config, component, shared),
+  };
 }
 
 /**

@@ -12,6 +12,7 @@ import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import type { Checkpoints } from '../checkpoint/checkpoints.ts';
 import { describeError } from '../errors/agent-error.ts';
 import { residentBytes } from '../host/process-table.ts';
+import type { KeyWatch } from '../lifecycle/managed-service.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
 import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
@@ -37,6 +38,7 @@ export interface ReportedComponent {
   readonly probes: ComponentProbes;
   readonly checkpoints?: Checkpoints;
   readonly signing?: SigningWatch;
+  readonly keys?: KeyWatch | undefined;
   /**
    * What the node has announced about stopping for a fork.
    * @param height its height now; null if that can't be read
@@ -85,8 +87,11 @@ export async function reportOn(
       status.state === 'running' ? [status.mainPid, status.mainPidStartedAt, status.runningChecksum].join() : null,
     answers: metrics.error === '',
   });
+  // A key that was copied to a stopped node is reported before its first start, so that a ban can cover that start.
+  const nextKey = status.state === 'stopped' ? await component.keys?.nextKey() : null;
   // It follows the status, so that an answer is never credited to a later process.
-  const signing = await component.signing?.report(wanted === NOTHING ? null : wanted.probes, status);
+  const signing = await component.signing?.report(wanted === NOTHING ? null : wanted.probes, status, nextKey);
+  void component.keys?.follow(status).catch(() => undefined);
   // Memory is only shown, so a failure to read it must not make the component look down.
   const memory = status.mainPid ? await residentBytes(status.mainPid).catch(() => null) : null;
   const report = {

@@ -22,9 +22,23 @@ import type { StateFile } from './state-file.ts';
 /** Nobody disables a service within this time of its stop and expects to be noticed, and a second look is downtime. */
 const FRESH_MS = 1_000;
 
+/** Notices a key that was put on the disk after the node's last start, as in the preparation of a failover. */
+export interface KeyWatch {
+  /** Learns the key of the process, if one runs. */
+  follow(status: RuntimeStatus): Promise<void>;
+  /** The key that a start would load; null unless the node is known to take it from a file. */
+  nextKey(): Promise<string | null>;
+  /**
+   * That key, if the node last ran with another.
+   * @param inSameFile a config that names another key file does not count
+   */
+  newKey(inSameFile?: boolean): Promise<string | null>;
+}
+
 export interface ServiceParts {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
+  readonly keys?: KeyWatch | undefined;
   readonly intent: StateFile<RunIntent>;
   readonly rules: StateFile<StartRules>;
   /** What other records show while no intent is stored; null if nothing. */
@@ -61,6 +75,11 @@ export class ManagedService {
     return this.parts.rules.read()?.bans.find(({ binaryName }) => binaryName === this.parts.binaryName) ?? null;
   }
 
+  /** No ban covers such a key, because nobody has seen this node with it. */
+  async hasNewKey(inSameFile = false): Promise<boolean> {
+    return Boolean(await this.parts.keys?.newKey(inSameFile));
+  }
+
   /** The stored intent, without a look at the service. */
   async stored(): Promise<RunIntent> {
     const { intent, recall, now } = this.parts;
@@ -88,11 +107,12 @@ export class ManagedService {
   }
 
   /**
-   * The intent as the service shows it now. Writes nothing.
+   * The intent as the service shows it now. It is not stored.
    * @param hasFailed its release has failed, so an exit counts even if the runtime has restarted it since
    */
   async peek(hasFailed = false): Promise<Observed> {
     const status = await this.parts.runtime.status();
+    await this.parts.keys?.follow(status);
     const seen = await this.#interpret(status, await this.stored(), hasFailed);
     // Read again, because `stop-node` may have written it meanwhile.
     return { intent: observedIntent(await this.stored(), seen, this.parts.now()), status };

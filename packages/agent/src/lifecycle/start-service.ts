@@ -32,7 +32,7 @@ export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
 /**
  * The only code that starts a node. It reads the run intent and the ban immediately before each try, and leaves the
  * node down if either forbids the start. Starting a service that runs only watches it.
- * @throws AgentError `start_failed` | `wrong_artifact_running` | `duplicate_key`, and what the runtime throws
+ * @throws AgentError `start_failed` | `wrong_artifact_running` | `duplicate_key` | `key_replaced`, and what the runtime throws
  */
 export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
   await (applies('run_intent', request.purpose) ? awaitRules(service) : takeOver(service, request));
@@ -71,9 +71,21 @@ async function tryStart(service: ManagedService, request: StartRequest): Promise
 
 async function mayStart(service: ManagedService, purpose: Purpose): Promise<boolean> {
   if (!shouldRun(await service.current())) return false;
-  const { ban } = service;
-  if (ban === null || !applies('duplicate_key', purpose)) return true;
-  await service.set('duplicate_key', ban.holder);
+  if (!applies('duplicate_key', purpose)) return true;
+  const { ban, parts } = service;
+  if (ban !== null) {
+    await service.set('duplicate_key', ban.holder);
+    return false;
+  }
+  // Restored configs name the key file that the node used before its upgrade.
+  const restoresConfigs = purpose === 'undo' || purpose === 'rollback';
+  if (!(await service.hasNewKey(restoresConfigs)) || (await parts.runtime.status()).state === 'running') return true;
+  // The attempt's own configs may name that key, and its undo then brings the node back.
+  if (purpose !== 'undo') {
+    const why = whyDown({ state: 'key_replaced' });
+    throw new AgentError('key_replaced', `${parts.runtime.serviceName()} was not started, because ${why}`);
+  }
+  await service.set('key_replaced');
   return false;
 }
 

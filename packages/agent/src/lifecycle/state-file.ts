@@ -28,6 +28,17 @@ export function rulesFile(stateDir: string): StateFile<StartRules> {
   return stateFile(join(stateDir, 'start-rules.json'));
 }
 
+/** The validator key with which a component last ran. */
+export interface LoadedKey {
+  readonly process: string;
+  readonly path: string;
+  readonly address: string;
+}
+
+export function loadedKeyFile(stateDir: string, binaryName: string): StateFile<LoadedKey | null> {
+  return stateFile(join(stateDir, 'loaded-key', `${binaryName}.json`));
+}
+
 function stateFile<T>(path: string): StateFile<T> {
   const onDisk = (): string => (existsSync(path) ? readFileSync(path, 'utf8').trim() : 'null');
   return {

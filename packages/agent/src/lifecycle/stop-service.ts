@@ -42,6 +42,7 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: S
   const state = stateAtStop(intent, {
     kind: purpose === 'undo' ? 'undo' : ifDown === 'halted' ? 'halt' : 'attempt',
     isDisabledValidator: service.isValidator && isFailedAndDisabled(status),
+    hasNewKey: await service.hasNewKey(),
   });
   await service.parts.intent.write({ ...withState(intent, state, service.parts.now()), isFenced: undefined });
 }
@@ -52,7 +53,8 @@ export async function whyStaysDown(service: ManagedService, kind: StopOccasion['
   if (ban !== null) return whyDown({ state: 'duplicate_key', detail: ban.holder });
   const { intent, status } = await service.peek();
   const isDisabledValidator = isValidator && isFailedAndDisabled(status);
-  return whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator }) });
+  const hasNewKey = await service.hasNewKey();
+  return whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator, hasNewKey }) });
 }
 
 function isFailedAndDisabled({ state, crashed, autostart }: RuntimeStatus): boolean {
@@ -61,11 +63,11 @@ function isFailedAndDisabled({ state, crashed, autostart }: RuntimeStatus): bool
 
 /**
  * Refuses an attempt whose start would be a risk, while leaving the node alone still costs nothing. Changes nothing.
- * @throws AgentError `duplicate_key` | `node_down`
+ * @throws AgentError `duplicate_key` | `key_replaced` | `node_down`
  */
 export async function requireRestartable(service: ManagedService, ifDown: IfDown, stableMs: number): Promise<void> {
   const { ban, isValidator } = service;
-  if (ifDown === 'halted' || (ban === null && !isValidator)) return;
+  if (ifDown === 'halted' || (ban === null && !isValidator && !(await service.hasNewKey()))) return;
   const { intent, status } = await service.peek();
   if (!shouldRun(intent) || isFailedAndDisabled(status)) return;
   requireSafeCompanions(service, status);
@@ -77,7 +79,13 @@ export async function requireRestartable(service: ManagedService, ifDown: IfDown
       `${name} runs, and ${ban.holder} has loaded the same validator key: stop one of them now with \`hoodcloud-agent stop-node\``,
     );
   }
-  if (ban === null && isDown && ifDown === 'refuse') {
+  if (!isDown && (await service.hasNewKey())) {
+    throw new AgentError(
+      'key_replaced',
+      `a restart of ${name} would load another validator key than it runs with, and that key may be in use elsewhere: put its own key file back, or stop it with \`hoodcloud-agent stop-node\``,
+    );
+  }
+  if (ban === null && isValidator && isDown && ifDown === 'refuse') {
     throw new AgentError(
       'node_down',
       `${name} is down, and no plan said that this validator would be started: make sure that no standby signs with its key, then run \`hoodctl rollout retry\``,

@@ -200,3 +200,50 @@ describe('the state of an agent that stored no run intent', () => {
     expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject(STAYED_DOWN);
   });
 });
+
+describe('a node that was given another key after its start', () => {
+  async function standby() {
+    const scene = await validator();
+    await rulesFile(scene.agent.stateDir).write({ validator: false, bans: [] });
+    let key: string | null = null;
+    scene.agent.keys = { follow: async () => undefined, newKey: async () => key };
+    const copyKey = (copied: string | null = 'AA') => {
+      key = copied;
+    };
+    return { ...scene, copyKey };
+  }
+
+  it('is refused by the plan and by the upgrade, and keeps running', async () => {
+    const { agent, host, copyKey } = await standby();
+    copyKey();
+    expect(JSON.stringify(await agent.plan({}))).toContain('key_replaced');
+    expect(await agent.send(UPGRADE, NAMED)).toMatchObject({ errorCode: 'key_replaced' });
+    expect(host.journal).toEqual([]);
+  });
+
+  it.each([
+    ['a fork', AT_FORK],
+    ['a patch', NAMED],
+  ])('gets the files of %s when it is down, and stays down', async (_, fields) => {
+    const { agent, fail, copyKey } = await standby();
+    copyKey();
+    fail();
+    expect(await agent.send(UPGRADE, fields)).toMatchObject(STAYED_DOWN);
+    expect(agent.starts()).toBe(0);
+  });
+
+  it('is started neither by the upgrade nor by its undo if the key arrives while it is stopped', async () => {
+    const { agent, copyKey } = await standby();
+    const result = await agent.send(UPGRADE, {}, at('before:start_node', copyKey));
+    expect(result).toMatchObject({ errorCode: 'key_replaced', leftStopped: true });
+    expect(agent.starts()).toBe(0);
+  });
+
+  it('runs its old release again if the upgrade itself has pointed it to the key', async () => {
+    const { agent, host } = await standby();
+    agent.keys.newKey = async () => (host.installed === agent.target ? 'AA' : null);
+    const result = await agent.send(UPGRADE, {});
+    expect(result).toMatchObject({ outcome: Outcome.ROLLED_BACK, errorCode: 'key_replaced', leftStopped: false });
+    expect(agent.starts()).toBe(1);
+  });
+});

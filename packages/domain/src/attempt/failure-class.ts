@@ -10,6 +10,7 @@ const SETUP_ERRORS = {
   attributes_unsupported: 'node',
   auto_remove: 'node',
   binary_replaced: 'node',
+  key_replaced: 'node',
   compose_refused: 'node',
   config_drift: 'node',
   config_edit_refused: 'node',

@@ -32,6 +32,7 @@ const WHY_DOWN = {
   disabled: () => 'its service was disabled',
   safety_stop: (detail: string) => `it stopped itself for safety (${detail}), so its keys may be in use elsewhere`,
   duplicate_key: (detail: string) => `${detail} has loaded the same validator key`,
+  key_replaced: () => 'its validator key file was replaced after its last start, and that key may be in use elsewhere',
   unconfirmed: () => 'it was down for long, and the control plane could not be asked whether a standby has taken over',
 };
 
@@ -76,10 +77,18 @@ export interface StopOccasion {
   readonly kind: 'attempt' | 'halt' | 'undo';
   /** A validator that has failed, and that its service manager would not start again, even at boot. */
   readonly isDisabledValidator: boolean;
+  /** Its next start would load another key than its last. */
+  readonly hasNewKey?: boolean;
 }
 
 /** The state in which an attempt leaves a service that it stops, and so whether it will start it again. */
-export function stateAtStop(intent: Pick<RunIntent, 'state'>, { kind, isDisabledValidator }: StopOccasion): RunState {
+export function stateAtStop(intent: Pick<RunIntent, 'state'>, occasion: StopOccasion): RunState {
+  const state = stateWithSameKey(intent, occasion);
+  // An undo may restore the config that names the old key, so its start decides.
+  return state === 'restart' && occasion.hasNewKey && occasion.kind !== 'undo' ? 'key_replaced' : state;
+}
+
+function stateWithSameKey(intent: Pick<RunIntent, 'state'>, { kind, isDisabledValidator }: StopOccasion): RunState {
   const { state } = intent;
   if (state === 'exited') return kind === 'attempt' ? 'stopped' : 'restart';
   // Some units forbid a restart after the status with which their node halts.

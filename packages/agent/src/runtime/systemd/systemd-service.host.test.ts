@@ -70,6 +70,7 @@ describe.skipIf(!hostsAvailable())('a systemd unit', () => {
 
     expect(await must<RuntimeStatus>('status')).toEqual({
       state: 'running',
+      autostart: 'enabled',
       wantedRunning: true,
       held: false,
       mainPid: pid,

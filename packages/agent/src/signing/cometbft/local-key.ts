@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises';
 import { topLevelString } from '../../discovery/live/top-level-string.ts';
 import { readNodeConfig, readSmall } from './node-config.ts';
 
@@ -9,17 +10,33 @@ const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
  * @returns null if its configuration or key file cannot be read
  */
 export async function isLocalKey(address: string, pid: number | null, dataDir?: string): Promise<boolean | null> {
+  const file = await readKeyFile(pid, dataDir);
+  return file === null ? null : file !== 'remote' && file.address === address;
+}
+
+export interface KeyFile {
+  /** As the config names it. */
+  readonly path: string;
+  readonly address: string;
+  readonly changedAtMs: number;
+}
+
+/** The key that the node would load if it started now; null if that cannot be read. Never rejects. */
+export async function readKeyFile(pid: number | null, dataDir?: string): Promise<KeyFile | 'remote' | null> {
   const config = await readNodeConfig(pid, dataDir);
   if (config === null) return null;
   const setting = (name: string): string | undefined => config.given(name) ?? topLevelSetting(config.toml, name);
   // Forks of Tendermint v0.35 have a table for these settings.
   const table = config.toml.split(/^\[priv-validator\]/m)[1] ?? '';
-  if (setting('priv_validator_laddr') || topLevelSetting(table, 'laddr')) return false;
+  if (setting('priv_validator_laddr') || topLevelSetting(table, 'laddr')) return 'remote';
   const file = setting('priv_validator_key_file') ?? topLevelSetting(table, 'key-file') ?? DEFAULT_KEY_FILE;
   const key = await readSmall(config.pathOf(file));
   const found = key && (await topLevelString([key], 'address'));
   key?.fill(0);
-  return found === null ? null : found.toUpperCase() === address;
+  const times = await stat(config.pathOf(file)).catch(() => null);
+  return found === null || times === null
+    ? null
+    : { path: file, address: found.toUpperCase(), changedAtMs: times.ctimeMs };
 }
 
 /** A string before the first table. The TOML parser would stay in the memory of every idle agent. */

@@ -70,14 +70,20 @@ export class SigningWatch {
   /**
    * Asks the running process and returns its latest answer. Never rejects.
    * @param probes null between sessions, when the reader stays the same
+   * @param nextKey the key on the disk of a node that is stopped
    */
-  async report(probes: readonly Probe[] | null, status: RuntimeStatus): Promise<SigningFields> {
+  async report(
+    probes: readonly Probe[] | null,
+    status: RuntimeStatus,
+    nextKey?: string | null,
+  ): Promise<SigningFields> {
     if (probes !== null && probes !== this.#probes) this.#choose(probes);
     const reader = this.#reader;
     if (reader === null) return {};
     const run = this.#runOf(status);
     if (run !== null && !run.asking) await atMost(WAIT_MS, this.#refresh(reader, run));
-    const { network, currentTurn, missableBlocks, localKeys, ...reading } = run?.reading ?? {};
+    const atRest: SigningReading = nextKey ? { localKeys: [nextKey] } : {};
+    const { network, currentTurn, missableBlocks, localKeys, ...reading } = run?.reading ?? atRest;
     const signing = reader.unit && {
       ...reading,
       unit: reader.unit,

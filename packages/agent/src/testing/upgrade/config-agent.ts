@@ -15,7 +15,7 @@ import { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { followService } from '../../lifecycle/keep-down.ts';
-import type { ManagedService } from '../../lifecycle/managed-service.ts';
+import type { KeyWatch, ManagedService } from '../../lifecycle/managed-service.ts';
 import type { RunEnvironment } from '../../upgrade/attempt/attempt-run.ts';
 import type { HostDifference, MomentWait } from '../../upgrade/executor/action.ts';
 import { checkUpgrade, type UpgradeFindings } from '../../upgrade/preflight/check-upgrade.ts';
@@ -39,6 +39,7 @@ export class ConfigAgent {
   readonly differences: HostDifference[] = [];
   momentWait: MomentWait | null = null;
   clockAheadMs = 0;
+  keys: KeyWatch | undefined;
   firstContact: (() => Promise<boolean>) | undefined;
   readonly #folder: string;
   #commands = 0;
@@ -138,6 +139,7 @@ export class ConfigAgent {
       dataDir: this.dataDir,
       checkpoints: this.checkpoints(),
       hostDifferences: async () => this.differences,
+      keys: this.keys,
       momentWait: () => this.momentWait,
       runtime: new FakeRuntime(this.host),
     };

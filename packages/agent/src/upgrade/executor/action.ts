@@ -4,7 +4,7 @@ import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import type { DoubleSignCheck } from '../../lifecycle/double-sign-check.ts';
-import type { ManagedService } from '../../lifecycle/managed-service.ts';
+import type { KeyWatch, ManagedService } from '../../lifecycle/managed-service.ts';
 import type { IfDown } from '../../lifecycle/stop-service.ts';
 import type { StartBudgets } from '../../lifecycle/watch-node.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
@@ -189,6 +189,7 @@ export interface Component {
   /** `backup_dir`, which takes the place of the data directory for backups. */
   readonly backupHome?: string | undefined;
   readonly doubleSignCheck?: DoubleSignCheck | undefined;
+  readonly keys?: KeyWatch | undefined;
   /** Absent where nothing reads the node, as in a local rollback. */
   readonly probes?: ComponentProbes;
   readonly validatorKeys?: ActionParams['validatorKeys'];

@@ -12,11 +12,11 @@ export interface ServiceEnvironment extends Pick<ServiceParts, 'now' | 'firstCon
 /** A component's service, with the run intent and the start rules in its node's state directory. */
 export function serviceOf(
   { store, now, firstContact }: ServiceEnvironment,
-  { binaryName, runtime }: Pick<ServiceParts, 'binaryName' | 'runtime'>,
+  { binaryName, runtime, keys }: Pick<ServiceParts, 'binaryName' | 'runtime' | 'keys'>,
 ): ManagedService {
   const [intent, rules] = [intentFile(store.stateDir, binaryName), rulesFile(store.stateDir)];
   const recall = (): Promise<RunState | null> => recallIntent(store, binaryName, runtime);
-  return new ManagedService({ binaryName, runtime, intent, rules, recall, now, firstContact });
+  return new ManagedService({ binaryName, runtime, keys, intent, rules, recall, now, firstContact });
 }
 
 /** Agents before 0.4.0 kept the intent in their attempts and in a note of `stop-node`. */

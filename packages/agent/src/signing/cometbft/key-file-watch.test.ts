@@ -1,0 +1,66 @@
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { loadedKeyFile } from '../../lifecycle/state-file.ts';
+import { ComponentProbes } from '../../probes/component-probes.ts';
+import { addressOf, ValidatorRpcServer } from '../../testing/validator-rpc-server.ts';
+import { KeyFileWatch } from './key-file-watch.ts';
+
+const [OWN, COPIED] = [addressOf('validator'), addressOf('copied')];
+const [BEFORE_THE_FILE, AFTER_THE_FILE] = [-60_000, 60_000];
+
+async function standby() {
+  const home = await mkdtemp(join(tmpdir(), 'key-file-'));
+  const server = await new ValidatorRpcServer().listen();
+  onTestFinished(() => Promise.all([server.close(), rm(home, { recursive: true })]));
+  await mkdir(join(home, 'config'));
+  const configure = (text) => writeFile(join(home, 'config/config.toml'), text);
+  const putKey = (address, name = 'priv_validator_key.json') =>
+    writeFile(join(home, 'config', name), JSON.stringify({ address }));
+  await configure('');
+  await putKey(OWN);
+  const probes = new ComponentProbes({ endpoints: { rpc: { url: server.url } } });
+  // A new one each time, as after a restart of the agent.
+  const watch = () => new KeyFileWatch({ probes, dataDir: home }, loadedKeyFile(home, 'node'));
+  const seeProcess = (mainPidStartedAt, offsetMs) =>
+    watch().follow({ state: 'running', mainPid: process.pid, mainPidStartedAt, startedAtMs: Date.now() + offsetMs });
+  return { configure, putKey, watch, seeProcess };
+}
+
+it('reports a copied key until a process has started with it', async () => {
+  const { putKey, watch, seeProcess } = await standby();
+  await seeProcess(1, AFTER_THE_FILE);
+  expect(await watch().newKey()).toBeNull();
+  await putKey(COPIED);
+  await seeProcess(1, AFTER_THE_FILE);
+  expect([await watch().newKey(), await watch().newKey(true)]).toEqual([COPIED, COPIED]);
+  await seeProcess(2, AFTER_THE_FILE);
+  expect(await watch().newKey()).toBeNull();
+});
+
+it.each([
+  [COPIED, COPIED],
+  [OWN, null],
+])('asks a node whose key file is newer than its process (%#)', async (inFile, expected) => {
+  const { putKey, watch, seeProcess } = await standby();
+  await putKey(inFile);
+  await seeProcess(1, BEFORE_THE_FILE);
+  expect(await watch().newKey()).toBe(expected);
+});
+
+it('tells a config that names another key file from a replaced file', async () => {
+  const { configure, putKey, watch, seeProcess } = await standby();
+  await seeProcess(1, AFTER_THE_FILE);
+  await putKey(COPIED, 'other.json');
+  await configure('priv_validator_key_file = "config/other.json"');
+  expect([await watch().newKey(), await watch().newKey(true)]).toEqual([COPIED, null]);
+});
+
+it('ignores the key file of a node with a remote signer', async () => {
+  const { configure, putKey, watch, seeProcess } = await standby();
+  await configure('priv_validator_laddr = "tcp://127.0.0.1:1234"');
+  await seeProcess(1, AFTER_THE_FILE);
+  await putKey(COPIED);
+  expect(await watch().newKey()).toBeNull();
+});
