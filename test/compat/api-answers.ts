@@ -8,7 +8,7 @@ export type Answers = Record<string, unknown>;
 
 /** Fields that change while a fleet runs. They must still be there, with any value. */
 const LIVE = new Set([
-  ...['last_heartbeat_at', 'last_used_at', 'clock_skew_ms'],
+  ...['last_heartbeat_at', 'last_used_at', 'clock_skew_ms', 'memory_bytes'],
   'next_after', // may grow with new events, which `lostAnswers` checks
   ...['height', 'best_height', 'height_grew_at', 'best', 'left', 'eta', 'until'],
   ...['chain_height', 'current_height', 'expected_at'],
