@@ -83,7 +83,7 @@ function previewText(
   const what = {
     finish: 'an interrupted manual rollback, which will be resumed',
     take_back: 'it did not finish, or its rollback failed',
-    go_back: confirmed ? 'passed its health check' : 'never passed a health check',
+    go_back: confirmed ? 'confirmed by the control plane' : 'never passed a health check',
   }[kind];
   const who =
     by === 'agent'
