@@ -98,14 +98,15 @@ async function awaitRules(service: ManagedService): Promise<void> {
   if (state === 'restart' && now() - sinceMs > LONG_DOWN_MS) await service.set('unconfirmed');
 }
 
-/** A person's start ends every reason to stay down, except that the key's holder is known to run. */
+/** A person's start ends every reason to stay down, except that the key's holder is not known to be stopped. */
 async function takeOver(service: ManagedService, { purpose, force }: StartRequest): Promise<void> {
   const { ban } = service;
-  if (ban?.holderRuns && applies('duplicate_key', purpose) && !force) {
+  if (ban !== null && applies('duplicate_key', purpose) && !force) {
     const why = whyDown({ state: 'duplicate_key', detail: ban.holder });
+    const doubt = ban.holderRuns ? '' : ' It has crashed or its agent is offline, so it may sign or start again.';
     throw new AgentError(
       'duplicate_key',
-      `${service.parts.runtime.serviceName()} was not started, because ${why}, and two signers get it slashed. Stop ${ban.holder} first. If you know that it is stopped, or that this node no longer has the key, add --force`,
+      `${service.parts.runtime.serviceName()} was not started, because ${why}, and two signers get it slashed.${doubt} Stop ${ban.holder} first. If you know that it is stopped, or that this node no longer has the key, add --force`,
     );
   }
   await service.forgetBan();

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { IfDown, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { writeStateJson } from '../host/record-file.ts';
+import { startService } from '../lifecycle/start-service.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
 import { stopService } from '../lifecycle/stop-service.ts';
 import { ConfigAgent } from '../testing/upgrade/config-agent.ts';
@@ -55,6 +56,17 @@ describe('a validator whose key a standby has loaded', () => {
     const { agent, ban } = await validator();
     expect(await agent.send(UPGRADE, {}, at('before:start_node', ban))).toMatchObject(STAYED_DOWN);
     expect(agent.starts()).toBe(0);
+  });
+
+  it.each([true, false])('needs --force for a start by hand (the standby is known to run: %s)', async (holderRuns) => {
+    const { agent, stop, ban } = await validator();
+    stop();
+    await ban(holderRuns);
+    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+    const start = (force) => startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, force });
+    await expect(start(false)).rejects.toMatchObject({ code: 'duplicate_key' });
+    expect(agent.starts()).toBe(0);
+    expect(await start(true)).toBe('running');
   });
 
   it('is not stopped while it runs, because it could not be started again', async () => {

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 import { validatorWarnings } from '../plans/validator-warnings.ts';
 import { eventually } from '../testing/gateway/eventually.ts';
 import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
@@ -57,6 +58,15 @@ it('bans the old validator until its standby is stopped, and the plan says so', 
   expect(await warnings()).toEqual([expect.stringMatching(/^standby-.* has loaded the same validator key as old-/)]);
   await standby.report(down(false));
   await eventually(() => expect(old.bans()).toEqual([]));
+});
+
+it('bans a stopped node that was given the key, although it has run more recently than the signer', async () => {
+  const { old, standby, ban } = await failover(['AA']);
+  await standby.report(down(true));
+  await old.report(signing(['BB']));
+  const atRest = { unit: 'block', localKeys: { ids: ['AA'] } };
+  await old.report(componentReport({ active: false, mainPid: 0, runningChecksum: '', signing: atRest }));
+  expect(startBansOf(await loadSharedKeys(fixture.db)).get(old.nodeId)).toMatchObject([{ ...ban, holderRuns: false }]);
 });
 
 it('welcomes a returning host with its ban', async () => {

@@ -68,7 +68,8 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
       crashed = excluded.crashed, other_instances = excluded.other_instances, health_error = excluded.health_error,
       halt_height = excluded.halt_height, halt_plan = excluded.halt_plan, fork_schedule = excluded.fork_schedule,
       health = excluded.health, local_keys = coalesce(excluded.local_keys, old.local_keys),
-      keys_loaded_at = coalesce(excluded.keys_loaded_at, old.keys_loaded_at),
+      keys_loaded_at = case when excluded.local_keys <> old.local_keys then excluded.keys_loaded_at
+                            else coalesce(excluded.keys_loaded_at, old.keys_loaded_at) end,
       restart_times = case
         when excluded.restarts < old.restarts or excluded.installed_checksum is distinct from old.installed_checksum
           then '{}'
