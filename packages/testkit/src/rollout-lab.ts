@@ -337,6 +337,8 @@ export class RolloutLab {
       .updateTable('nodes')
       .set({ last_heartbeat_at: new Date() })
       .where(sql<boolean>`last_heartbeat_at is distinct from ${SILENT_SINCE}`)
+      // Skipping locked rows avoids a deadlock with a test that stores real heartbeats.
+      .where(sql<boolean>`id in (select id from nodes for no key update skip locked)`)
       .execute();
   }
 
