@@ -94,7 +94,7 @@ withConfig('run', 'connect to the control plane, report node status and run upgr
 
 withNode('start-node', 'start a component that was stopped or kept down')
   .argument('<binary_name>')
-  .option('--force', 'start it although another node was last known to run with its validator key', false)
+  .option('--force', 'start it although another node may be running with its validator key', false)
   .action(async (binaryName: string, options: NodeFlags & { force: boolean }) => {
     const { nodeStart } = await import('../app/node-commands.ts');
     await nodeStart(await loadNodeConfig(options, binaryName), binaryName, options.force);

@@ -11,7 +11,7 @@ import type { NewIncident } from '../incidents/open-incident.ts';
 import { DOWN_AS } from '../nodes/down-as.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
-import { loadSharedKeys } from '../nodes/shared-keys.ts';
+import { loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 
 const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
@@ -46,14 +46,16 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
     run: async (now) => {
       const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
       const findings: Finding[] = [];
-      for (const suspect of await loadSuspects(db, now)) {
+      const suspects = await loadSuspects(db, now);
+      const bans = startBansOf(suspects.length > 0 ? await loadSharedKeys(db) : []);
+      for (const suspect of suspects) {
         for (const { keysLeft, ...loss } of keyLossOf(suspect)) {
           if (await wasAccepted(db, loss.incident, new Date(0))) await acceptKeyLoss(db, suspect.nodeId, keysLeft);
           else findings.push(loss);
         }
         if (!suspect.isInDoubt) continue;
         const acceptedAfter = suspect.signedAt ?? new Date(0);
-        const finding = { ...findingOf(suspect, recovering), acceptedAfter };
+        const finding = { ...findingOf(suspect, recovering, bans.get(suspect.nodeId)?.[0]?.holder), acceptedAfter };
         // Whoever resolves the incident of a changed key says that the validator has moved away on purpose.
         if (hasLostKeys(suspect.signing) && (await wasAccepted(db, finding.incident, acceptedAfter))) {
           await forgetSigning(db, suspect.nodeId);
@@ -96,7 +98,12 @@ function keyLossOf({ nodeId, node, signing: { keyLoss, signedAs }, inMaintenance
   ];
 }
 
-function findingOf({ nodeId, node, signing, signedAt, online, inMaintenance }: Suspect, recovering: boolean): Finding {
+/** @param holder the node that has loaded its key since */
+function findingOf(
+  { nodeId, node, signing, signedAt, online, inMaintenance }: Suspect,
+  recovering: boolean,
+  holder: string | undefined,
+): Finding {
   const { status, missableBlocks, unit } = signing;
   if (status === 'jailed' || status === 'slashed') {
     const advice =
@@ -120,7 +127,9 @@ function findingOf({ nodeId, node, signing, signedAt, online, inMaintenance }: S
     missableBlocks === null
       ? ''
       : `At the last reading it was ${turnCount(missableBlocks, 'block')} from being jailed. `;
-  const advice = `${left}Read its log. Do not start its key on another host until this one is stopped for certain.`;
+  const advice = holder
+    ? `${holder} has taken over its key and may still be signing. Do not start ${node} until ${holder} is stopped for certain.`
+    : `${left}Read its log. Do not start its key on another host until this one is stopped for certain.`;
   return {
     incident: incidentOf('validator_not_signing', nodeId, why, advice, nodeId),
     lastsMs: isCertain ? NOT_SIGNING_MS : online && unit === 'epoch' ? UNKNOWN_EPOCHS_MS : UNKNOWN_MS,
@@ -145,10 +154,14 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
           nodes: names.join(' and '),
           key: keys > 1 ? `${key} and ${keys - 1} more` : key,
         });
-        const advice =
-          'Stop all but one now: a key that signs twice is slashed. If you keep the stopped node as a standby, disable its service and resolve this incident.';
+        const runsTwice = holders.filter(({ state, isReporting }) => state === 'loaded' && isReporting).length > 1;
+        const advice = runsTwice
+          ? 'More than one of them was just seen running with it. Stop all but one now: a key that signs twice is slashed.'
+          : 'Only one of them may run: a key that signs twice is slashed. If you keep the other as a standby, stop it, disable its service and resolve this incident.';
+        // A second signer gets an incident of its own, so that it pages someone who has left the first one open.
+        const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${runsTwice ? ':running' : ''}`;
         return {
-          incident: incidentOf('duplicate_key', ids[0] ?? null, why, advice, `${ids[0]}:${ids[1]}:${ids.length}`),
+          incident: incidentOf('duplicate_key', ids[0] ?? null, why, advice, dedupeKey),
           ...(hasStandby && { acceptedAfter: new Date(secondLoadedAt) }),
         };
       });

@@ -184,7 +184,7 @@ it.each([
   expect(await open()).toEqual([]);
 });
 
-it('after a failover only the copied key is an incident, which can be accepted while the old node is stopped', async () => {
+async function failedOver() {
   const chain = randomUUID();
   const [old, standby] = [await aNode({ chain }), await aNode({ chain })];
   const open = async () => [...(await old.incidents()), ...(await standby.incidents())];
@@ -192,6 +192,33 @@ it('after a failover only the copied key is an incident, which can be accepted w
   await old.report(withKey);
   await old.report({ active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) });
   await standby.report(withKey);
+  return { old, standby, open, withKey };
+}
+
+it('a second signer pages again, although the incident for the copied key is still open', async () => {
+  const { old, open, withKey } = await failedOver();
+  const [reminder] = await open();
+  await old.report(withKey);
+  const [alarm] = await open();
+  expect(alarm.id).not.toBe(reminder.id);
+  expect(alarm.summary).toContain('More than one of them was just seen running with it');
+});
+
+it("warns against a start of the old validator when its standby's agent goes silent", async () => {
+  const { old, standby } = await failedOver();
+  const silent = { state: 'down', last_heartbeat_at: new Date(0) };
+  const { name } = await fixture.db
+    .updateTable('nodes')
+    .set(silent)
+    .where('id', '=', standby.nodeId)
+    .returning('name')
+    .executeTakeFirstOrThrow();
+  const page = (await old.incidents()).find(({ category }) => category === 'validator_not_signing');
+  expect(page.summary).toContain(`${name} has taken over its key and may still be signing`);
+});
+
+it('after a failover only the copied key is an incident, which can be accepted while the old node is stopped', async () => {
+  const { old, standby, open, withKey } = await failedOver();
   const found = await open();
   expect(found.map(({ category }) => category)).toEqual(['duplicate_key']);
   await resolveIncident(fixture.db, { id: found[0].id, actor: 'key:ann' });
