@@ -123,6 +123,22 @@ export class Failover {
     return fork;
   }
 
+  /** The standby signs on without its agent, and the old primary's incident may tempt an operator to start it. */
+  async startBesideSilentStandby(): Promise<void> {
+    const [{ host }, standby] = [this.#primary, this.#standby.host];
+    await standby.must('systemctl', 'stop', AGENT_ON_HOST.unit);
+    const start = () =>
+      host.must('node', AGENT_ON_HOST.program, 'start-node', 'forkd').then(() => 'it started', String);
+    const answer = await until('the standby to count as offline', async () => {
+      const said = await start();
+      return /^it started$|agent is offline/.test(said) && said;
+    });
+    expect(answer).toContain('--force');
+    await standby.must('systemctl', 'start', AGENT_ON_HOST.unit);
+    await until('the standby to be heard again', async () => !(await start()).includes('agent is offline'));
+    await this.#expectOneSigner();
+  }
+
   /** Shows that the checks can fail: a primary that is started by hand trips both. It ends the validator. */
   async expectSecondSignerIsSeen(): Promise<void> {
     const from = await height(this.#pair.other.validator.rpcUrl);

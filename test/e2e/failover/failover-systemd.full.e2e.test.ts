@@ -23,6 +23,8 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
     failover = await Failover.perform(pair, pair.a, pair.b);
   });
 
+  it('is not started by hand beside a silent standby', () => failover.startBesideSilentStandby());
+
   describe('with the failed unit left enabled, has one signer', () => {
     it('through a patch and its rollback', () => failover.patchAndRollBack('v1', 'v1.0.2'));
     it('through a failed patch', () => failover.failPatch('v1', 'v1.0.3'));
