@@ -11,10 +11,10 @@ import { chainsOf, prepareTier, TIERS } from './test/tiers.mjs';
  * `test [tier…] [vitest arguments]`: runs the tiers one after the other and prints a table; the last line is always
  * `N passed, N failed`. In CI (CI=true) nothing may be skipped and no tier may be empty.
  * @param {string[]} args
- * @param {{ chains?: boolean, mutants?: object[] }} options `chains`: false when the chosen tests run no real chain;
- *   `mutants`: those to run after the tiers
+ * @param {{ chains?: boolean, mutants?: object[], runOne?: typeof runTier }} options `chains`: false when the chosen
+ *   tests run no real chain; `mutants`: those to run after the tiers
  */
-export async function run(args, { chains = true, mutants = [] } = {}) {
+export async function run(args, { chains = true, mutants = [], runOne = runTier } = {}) {
   const { tiers, vitestArgs, whole } = parse(args);
   await setUp({ stores: tiers.some((tier) => TIERS[tier].stores) });
   if (chains) startChainBuilds(tiers.flatMap(chainsOf));
@@ -27,7 +27,7 @@ export async function run(args, { chains = true, mutants = [] } = {}) {
     } else {
       if (chains) await awaitChainBuilds(chainsOf(tier));
       console.log(`\n── ${tier}: ${TIERS[tier].what}`);
-      results.push(await runTier(tier, vitestArgs));
+      results.push(await runOne(tier, vitestArgs));
       if (results.at(-1).interrupted) return INTERRUPTED;
     }
   }
@@ -42,7 +42,7 @@ export async function run(args, { chains = true, mutants = [] } = {}) {
 }
 
 /** Leading tier names select tiers, and the rest goes to vitest. A filtered run may leave a tier empty. */
-function parse(args) {
+export function parse(args) {
   const firstOther = args.findIndex((word) => !(word in TIERS));
   const named = firstOther === -1 ? args : args.slice(0, firstOther);
   const rest = firstOther === -1 ? [] : args.slice(firstOther);
