@@ -182,7 +182,6 @@ export async function expectEarlyCopyIsNotLoaded(pair: StandbyPair): Promise<voi
 
   const isBanned = async () => (await agent('status')).includes('has loaded the same validator key');
   await agent('stop-node', 'forkd');
-  await until('the ban', isBanned);
   await expect(agent('start-node', 'forkd')).rejects.toThrow('two signers');
   expect(await blocksWithEvidence(pair)).toEqual([]);
   await b.host.writeFile(keyFile, ownKey, 0o600);

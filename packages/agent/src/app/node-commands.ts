@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
-import { adapterFor, sharedByAdapters } from '../components/component-adapters.ts';
+import { componentFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import type { ManagedService } from '../lifecycle/managed-service.ts';
@@ -22,7 +22,12 @@ const LATE_START_MS = 2_000;
  * @param force the operator knows that no other node signs with its key
  * @throws AgentError `upgrade_open` | `node_moving` | `duplicate_key`
  */
-export async function nodeStart(config: AgentConfig, binaryName: string, force = false): Promise<void> {
+export async function nodeStart(
+  config: AgentConfig,
+  binaryName: string,
+  force = false,
+  say: (line: string) => void = () => undefined,
+): Promise<void> {
   const service = serviceNamed(config, binaryName);
   const { runtime } = service.parts;
   const { intent, status: before } = await service.peek();
@@ -46,7 +51,7 @@ export async function nodeStart(config: AgentConfig, binaryName: string, force =
     wanted: null,
     budgets,
     before,
-    onProgress: () => undefined,
+    onProgress: (_, note) => say(note),
   });
 }
 
@@ -98,10 +103,10 @@ export function serviceNamed(config: AgentConfig, binaryName: string): ManagedSe
     );
   }
   // Unlike an upgrade, this concerns only the named component, even if another one shares its binary.
-  const runtime = adapterFor({ ...config, components: [component] }, component, sharedByAdapters());
+  const { runtime, keys } = componentFor({ ...config, components: [component] }, component, sharedByAdapters());
   return serviceOf(
     { store: AttemptStore.look(config.state_dir, () => undefined), now: Date.now },
-    { binaryName, runtime },
+    { binaryName, runtime, keys },
   );
 }
 

@@ -97,7 +97,9 @@ withNode('start-node', 'start a component that was stopped or kept down')
   .option('--force', 'start it although another node may be running with its validator key', false)
   .action(async (binaryName: string, options: NodeFlags & { force: boolean }) => {
     const { nodeStart } = await import('../app/node-commands.ts');
-    await nodeStart(await loadNodeConfig(options, binaryName), binaryName, options.force);
+    await nodeStart(await loadNodeConfig(options, binaryName), binaryName, options.force, (line) =>
+      process.stderr.write(`${oneLine(line)}\n`),
+    );
   });
 
 withNode('stop-node', 'stop a component; it stays stopped, even after an upgrade')

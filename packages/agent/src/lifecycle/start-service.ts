@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
@@ -11,6 +12,8 @@ import { type Start, type StartBudgets, startFailed, watchNode } from './watch-n
 export const FIRST_CONTACT_MS = 30_000;
 /** Longer than a reboot. After that, somebody may have failed over. */
 const LONG_DOWN_MS = 300_000;
+/** Two heartbeats, and the time in which the control plane sends a ban. */
+const KEY_REPORT_MS = 12_000;
 
 export interface StartRequest extends Pick<Start, 'budgets' | 'before' | 'onProgress'> {
   readonly purpose: Purpose;
@@ -99,7 +102,8 @@ async function awaitRules(service: ManagedService): Promise<void> {
 }
 
 /** A person's start ends every reason to stay down, except that the key's holder is not known to be stopped. */
-async function takeOver(service: ManagedService, { purpose, force }: StartRequest): Promise<void> {
+async function takeOver(service: ManagedService, { purpose, force, onProgress }: StartRequest): Promise<void> {
+  if (!force && (await service.hasNewKey())) await awaitBan(service, onProgress);
   const { ban } = service;
   if (ban !== null && applies('duplicate_key', purpose) && !force) {
     const why = whyDown({ state: 'duplicate_key', detail: ban.holder });
@@ -111,4 +115,12 @@ async function takeOver(service: ManagedService, { purpose, force }: StartReques
   }
   await service.forgetBan();
   await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now() });
+}
+
+/** A key that was copied a moment ago has no ban yet, even if it is in use. */
+async function awaitBan(service: ManagedService, onProgress: Start['onProgress']): Promise<void> {
+  const { now } = service.parts;
+  const endMs = now() + KEY_REPORT_MS;
+  onProgress(0, `The validator key has changed. Waiting up to ${KEY_REPORT_MS / 1000} s to hear whether it is in use.`);
+  while (service.ban === null && now() < endMs) await sleep(100);
 }

@@ -28,9 +28,20 @@ export function rulesFile(stateDir: string): StateFile<StartRules> {
   return stateFile(join(stateDir, 'start-rules.json'));
 }
 
-/** The validator key with which a component last ran. */
+/** Where a CometBFT node looks for its key, in the agent's paths. */
+export interface KeySource {
+  readonly home: string;
+  /** The prefix of its absolute paths, which a container has. */
+  readonly root: string;
+  /** These two are from its arguments or variables, and override its config. */
+  readonly keyFile?: string | undefined;
+  readonly hasSigner?: boolean | undefined;
+}
+
+/** The validator key with which a component last ran. `path` and `address` are empty for a remote signer. */
 export interface LoadedKey {
   readonly process: string;
+  readonly source: KeySource;
   readonly path: string;
   readonly address: string;
 }

@@ -251,6 +251,19 @@ describe('a node that was given another key after its start', () => {
     expect(agent.starts()).toBe(0);
   });
 
+  it.each([
+    [true, 'duplicate_key'],
+    [false, 'running'],
+  ])('waits at a start by hand until the control plane has seen the key (in use: %s)', async (isInUse, expected) => {
+    const { agent, stop, copyKey, ban } = await standby();
+    stop();
+    copyKey();
+    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+    const onProgress = () => (isInUse ? ban() : Object.assign(agent, { clockAheadMs: 60_000 }));
+    const start = startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, onProgress });
+    expect(await start.catch(({ code }) => code)).toBe(expected);
+  });
+
   it('runs its old release again if the upgrade itself has pointed it to the key', async () => {
     const { agent, host } = await standby();
     agent.keys.newKey = async () => (host.installed === agent.target ? 'AA' : null);

@@ -1,19 +1,21 @@
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 
 import { SdkNode } from '../../governance/sdk-node.ts';
-import { ageMs } from '../../host/process-table.ts';
+import { ageMs, commandLineOf } from '../../host/process-table.ts';
 import { oneAtATime } from '../../host/timers.ts';
 import type { KeyWatch } from '../../lifecycle/managed-service.ts';
 import type { LoadedKey, StateFile } from '../../lifecycle/state-file.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import type { SigningComponent } from '../signing-reader.ts';
 import { statusOf } from './cometbft-reader.ts';
-import { isLocalKey, type KeyFile, readKeyFile } from './local-key.ts';
+import { type KeyFile, keySourceOf, readKeyFile } from './local-key.ts';
 
 /** The start of a process is known only roughly. */
 const CLOCK_ERROR_MS = 1_000;
 /** A stop may be waiting, and the next heartbeat asks again. */
 const ANSWER_MS = 1_000;
+/** A start script may write the config, or start the node with its arguments, this long after its own start. */
+const SETTLING_MS = 60_000;
 
 /** Remembers which key a CometBFT node has loaded, because it reads its key file only when it starts. */
 export class KeyFileWatch implements KeyWatch {
@@ -32,13 +34,24 @@ export class KeyFileWatch implements KeyWatch {
     const node = nodeProcess ?? { pid: mainPid, startedAt: mainPidStartedAt ?? 0 };
     const process = `${node.pid} ${node.startedAt}`;
     await this.#inOrder(async () => {
-      if (process === this.#knownProcess || process === this.#loaded.read()?.process) return;
-      const file = await readKeyFile(null, this.#component.dataDir);
-      if (file === null || file === 'remote') return void (await this.#loaded.write(null));
-      const address = await this.#keyOf(file, node.pid, startedAtMs ?? Date.now() - (await ageMs(node)));
-      await this.#loaded.write(address ? { process, path: file.path, address } : null);
-      if (address !== null) this.#knownProcess = process;
+      if (process === this.#knownProcess) return;
+      const sinceMs = startedAtMs ?? Date.now() - (await ageMs(node));
+      const isKnown = await this.#learn(process, node.pid, sinceMs);
+      if (isKnown && Date.now() - sinceMs > SETTLING_MS) this.#knownProcess = process;
     });
+  }
+
+  /** @returns false if the node has to be asked again */
+  async #learn(process: string, pid: number, startedAtMs: number): Promise<boolean> {
+    const seen = await keySourceOf(pid, this.#component.dataDir);
+    const known = this.#loaded.read();
+    // A process that has just exited shows no arguments, which would look like another source.
+    const source = commandLineOf(pid) ? seen : (known?.source ?? seen);
+    if (known?.process === process && JSON.stringify(known.source) === JSON.stringify(source)) return true;
+    const file = source && (await readKeyFile(source));
+    const key = file === 'remote' ? { path: '', address: '' } : file && (await this.#keyOf(file, startedAtMs));
+    await this.#loaded.write(source && key && { process, source, path: key.path, address: key.address });
+    return source === null || key !== null;
   }
 
   async nextKey(): Promise<string | null> {
@@ -52,18 +65,16 @@ export class KeyFileWatch implements KeyWatch {
   }
 
   async #nextFile(): Promise<KeyFile | null> {
-    const file = this.#loaded.read() && (await readKeyFile(null, this.#component.dataDir));
+    const source = this.#loaded.read()?.source;
+    const file = source ? await readKeyFile(source) : null;
     return file === 'remote' ? null : file;
   }
 
-  /** Empty if the arguments of the process name another file or a signer; null if its key is not known yet. */
-  async #keyOf(file: KeyFile, pid: number, startedAtMs: number): Promise<string | null> {
-    const { dataDir, probes } = this.#component;
-    if (!(await isLocalKey(file.address, pid, dataDir))) return '';
-    if (file.changedAtMs < startedAtMs - CLOCK_ERROR_MS) return file.address;
-    const endpoint = probes.endpoint('rpc');
-    if (endpoint === null) return file.address;
+  /** The file as the process read it; null if that is not known yet. */
+  async #keyOf(file: KeyFile, startedAtMs: number): Promise<KeyFile | null> {
+    const endpoint = this.#component.probes.endpoint('rpc');
+    if (file.changedAtMs < startedAtMs - CLOCK_ERROR_MS || endpoint === null) return file;
     const status = await new SdkNode(endpoint).call('status', {}, timeoutSignal(ANSWER_MS)).then(statusOf, String);
-    return typeof status === 'string' ? null : status.address;
+    return typeof status === 'string' ? null : { ...file, address: status.address };
   }
 }

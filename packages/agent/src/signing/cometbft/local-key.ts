@@ -1,5 +1,7 @@
-import { stat } from 'node:fs/promises';
+import { realpath, stat } from 'node:fs/promises';
+import { dirname, isAbsolute } from 'node:path';
 import { topLevelString } from '../../discovery/live/top-level-string.ts';
+import type { KeySource } from '../../lifecycle/state-file.ts';
 import { readNodeConfig, readSmall } from './node-config.ts';
 
 const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
@@ -10,8 +12,35 @@ const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
  * @returns null if its configuration or key file cannot be read
  */
 export async function isLocalKey(address: string, pid: number | null, dataDir?: string): Promise<boolean | null> {
-  const file = await readKeyFile(pid, dataDir);
+  const source = await keySourceOf(pid, dataDir);
+  const file = source && (await readKeyFile(source));
   return file === null ? null : file !== 'remote' && file.address === address;
+}
+
+/** Null if the process has no CometBFT config. Never rejects. */
+export async function keySourceOf(pid: number | null, dataDir?: string): Promise<KeySource | null> {
+  const config = await readNodeConfig(pid, dataDir);
+  if (config === null) return null;
+  const { home, given } = config;
+  const homes = [...(dataDir === undefined ? [] : [dataDir, dirname(dataDir)]), await realpath(home).catch(() => home)];
+  const signer = given('priv_validator_laddr');
+  return {
+    home: await lastingPath(home, homes),
+    root: pid === null ? '/' : await lastingPath(`/proc/${pid}/root`, ['/']),
+    keyFile: given('priv_validator_key_file'),
+    hasSigner: signer === undefined ? undefined : signer !== '',
+  };
+}
+
+/** A path through /proc ends with its process, so another path of the same directory is better. */
+async function lastingPath(path: string, others: readonly string[]): Promise<string> {
+  const identify = (one: string): Promise<string> =>
+    stat(one, { bigint: true }).then(
+      ({ dev, ino }) => `${dev} ${ino}`,
+      () => one,
+    );
+  const identities = await Promise.all(others.map(identify));
+  return others[identities.indexOf(await identify(path))] ?? path;
 }
 
 export interface KeyFile {
@@ -22,18 +51,22 @@ export interface KeyFile {
 }
 
 /** The key that the node would load if it started now; null if that cannot be read. Never rejects. */
-export async function readKeyFile(pid: number | null, dataDir?: string): Promise<KeyFile | 'remote' | null> {
-  const config = await readNodeConfig(pid, dataDir);
-  if (config === null) return null;
-  const setting = (name: string): string | undefined => config.given(name) ?? topLevelSetting(config.toml, name);
+export async function readKeyFile({ home, root, keyFile, hasSigner }: KeySource): Promise<KeyFile | 'remote' | null> {
+  const toml = (await readSmall(`${home}/config/config.toml`))?.toString();
+  if (toml === undefined) return null;
   // Forks of Tendermint v0.35 have a table for these settings.
-  const table = config.toml.split(/^\[priv-validator\]/m)[1] ?? '';
-  if (setting('priv_validator_laddr') || topLevelSetting(table, 'laddr')) return 'remote';
-  const file = setting('priv_validator_key_file') ?? topLevelSetting(table, 'key-file') ?? DEFAULT_KEY_FILE;
-  const key = await readSmall(config.pathOf(file));
+  const table = toml.split(/^\[priv-validator\]/m)[1] ?? '';
+  if ((hasSigner ?? topLevelSetting(toml, 'priv_validator_laddr')) || topLevelSetting(table, 'laddr')) return 'remote';
+  const file =
+    keyFile ??
+    topLevelSetting(toml, 'priv_validator_key_file') ??
+    topLevelSetting(table, 'key-file') ??
+    DEFAULT_KEY_FILE;
+  const path = `${isAbsolute(file) ? root : home}/${file}`;
+  const key = await readSmall(path);
   const found = key && (await topLevelString([key], 'address'));
   key?.fill(0);
-  const times = await stat(config.pathOf(file)).catch(() => null);
+  const times = await stat(path).catch(() => null);
   return found === null || times === null
     ? null
     : { path: file, address: found.toUpperCase(), changedAtMs: times.ctimeMs };

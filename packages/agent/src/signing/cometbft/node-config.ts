@@ -16,8 +16,8 @@ interface NodeConfig {
   readonly toml: string;
   /** A setting from its arguments or variables. */
   readonly given: (name: string) => string | undefined;
-  /** Where the agent finds a path that the config names. */
-  readonly pathOf: (file: string) => string;
+  /** Where the agent finds its home while it runs. */
+  readonly home: string;
 }
 
 /** Null if it cannot be read. Never rejects. */
@@ -37,11 +37,7 @@ export async function readNodeConfig(pid: number | null, dataDir?: string): Prom
   for (const home of homes) {
     const toml = (await readSmall(`${home}/config/config.toml`))?.toString();
     if (toml === undefined) continue;
-    return {
-      toml,
-      given: (name) => given(name)[0],
-      pathOf: (file) => (isAbsolute(file) ? asItSees(file) : `${home}/${file}`),
-    };
+    return { toml, home, given: (name) => given(name)[0] };
   }
   return null;
 }

@@ -94,8 +94,11 @@ export class ConfigAgent {
   }
 
   service(): ManagedService {
-    const environment = { store: AttemptStore.look(this.#folder, () => undefined), now: Date.now };
-    return serviceOf(environment, { binaryName: 'node', runtime: new FakeRuntime(this.host) });
+    const environment = {
+      store: AttemptStore.look(this.#folder, () => undefined),
+      now: () => Date.now() + this.clockAheadMs,
+    };
+    return serviceOf(environment, { binaryName: 'node', runtime: new FakeRuntime(this.host), keys: this.keys });
   }
 
   /** One of the looks that the agent takes between attempts. */
