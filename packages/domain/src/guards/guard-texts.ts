@@ -7,7 +7,7 @@ export const PURPOSE_TEXTS: Readonly<Record<Purpose, string>> = {
   rollback: 'You asked for the previous release. It ignores time rules and duties, because it may be the fix.',
   late: 'You retried a node that was skipped. It was neither staged nor armed, and a halted chain may need it.',
   fork: 'The node has halted for its fork. It signs and serves nothing, so there is nothing to protect by waiting.',
-  arming: 'The agent is told to swap at the height. The control plane cannot stop that swap afterwards.',
+  arming: 'The agent gets the command to swap at the height. The control plane cannot stop that swap afterwards.',
   swapped: 'The agent has swapped by itself. The rollout only collects the result and checks the node.',
   halt_height: 'The node is restarted to set or clear a halt height.',
   halt_height_due: 'The same restart when the height is near, so that waiting would cost more than it saves.',
