@@ -11,6 +11,7 @@ import { sql, type UpdateObject } from 'kysely';
 import { type Db, json } from '../../db/database.ts';
 import type { Tables } from '../../db/generated/tables.ts';
 import { appendEvent, appendEvents, nodeSubject } from '../../events/append-event.ts';
+import { nameNodesIn } from './name-nodes.ts';
 
 export interface RolloutNodeTransition {
   readonly rolloutId: string;
@@ -48,7 +49,10 @@ export async function skipNodes(
   reasons: ReadonlyMap<string, Reason>,
   actor = 'system:rollout',
 ): Promise<void> {
-  if (reasons.size > 0) await transitionRolloutNodes(db, { rolloutId, from: 'pending', to: 'skipped', actor }, reasons);
+  if (reasons.size === 0) return;
+  const named = await nameNodesIn(db, [...reasons.values()]);
+  const byNode = new Map([...reasons].map(([nodeId, why], index) => [nodeId, named[index] ?? why]));
+  await transitionRolloutNodes(db, { rolloutId, from: 'pending', to: 'skipped', actor }, byNode);
 }
 
 /**
@@ -58,9 +62,10 @@ export async function skipNodes(
 export async function restateSkipped(
   db: Db,
   { rolloutId, nodeId }: Pick<RolloutNodeTransition, 'rolloutId' | 'nodeId'>,
-  reason: Reason,
+  why: Reason,
   actor: string,
 ): Promise<void> {
+  const [reason = why] = await nameNodesIn(db, [why]);
   const row = await db
     .updateTable('rollout_nodes')
     .set({

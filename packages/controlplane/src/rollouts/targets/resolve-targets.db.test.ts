@@ -91,26 +91,27 @@ describe('the rows of a rollout', () => {
   });
 });
 
-it('two statements skip many nodes, each with its own reason and event, but not one that has started', async () => {
+it('three statements skip many nodes, each with a reason and an event that name it, but not one that has started', async () => {
   const { db, pool, url } = database;
   const id = await insertRollout(db, { status: 'completed' });
-  const nodes = await Promise.all(Array.from({ length: 20 }, () => insertNode(db)));
+  const nodes = await Promise.all(Array.from({ length: 20 }, (_, index) => insertNode(db, { name: `rpc-${index}` })));
   for (const [index, node] of nodes.entries())
     await insertRolloutNode(db, id, node, { status: index === 0 ? 'in_progress' : 'pending' });
   const counted = countedDatabase(url);
   await skipNodes(counted.db, id, new Map(nodes.map((node) => [node, reason('node_quarantined', { node })])));
   await counted.dispose();
-  expect(counted.statements()).toBe(2);
+  expect(counted.statements()).toBe(3);
   const { rows } = await pool.query(
     `select node_id, status, status_reason, status_reason_params as stored, reason_params as reported
        from rollout_nodes join events using (rollout_id, node_id) where rollout_id = $1 order by node_id`,
     [id],
   );
+  const named = (node: string) => ({ node: `rpc-${nodes.indexOf(node)}` });
   const skipped = { status: 'skipped', status_reason: 'node_quarantined' };
   expect(rows).toEqual(
     nodes
       .slice(1)
       .sort()
-      .map((node) => ({ ...skipped, node_id: node, stored: { node }, reported: { node } })),
+      .map((node) => ({ ...skipped, node_id: node, stored: named(node), reported: named(node) })),
   );
 });
