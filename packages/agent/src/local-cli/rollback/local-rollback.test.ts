@@ -15,6 +15,7 @@ import {
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
+import { rulesFile } from '../../lifecycle/state-file.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
 import { FakeRuntime } from '../../testing/fake/fake-runtime.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
@@ -342,4 +343,17 @@ describe('the control plane, when it is back', () => {
     await (await life()).handler.handle(after);
     expect(results.at(-1)).toMatchObject({ errorCode: 'config_drift' });
   });
+});
+
+it('refuses in the preview to restart a running node whose key another node has loaded', async () => {
+  await upgraded('v2');
+  await rulesFile(folder).write({
+    validator: true,
+    bans: [{ binaryName: 'node', holder: 'standby', holderRuns: true }],
+  });
+  const { hand } = await life();
+  await expect(hand.preview('node', null)).rejects.toMatchObject({ code: 'duplicate_key' });
+  host.process = null;
+  host.wanted = false;
+  expect((await hand.preview('node', null)).steps.at(-1)).toMatch(/^leave .* stopped, because standby/);
 });

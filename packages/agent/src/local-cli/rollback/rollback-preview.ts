@@ -1,6 +1,6 @@
 import type { HookPoint } from '@hoodcloud/domain/state/vendor-hook';
 import type { ManagedService } from '../../lifecycle/managed-service.ts';
-import { whyStaysDown } from '../../lifecycle/stop-service.ts';
+import { requireRestartable, whyStaysDown } from '../../lifecycle/stop-service.ts';
 import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import type { Component } from '../../upgrade/executor/action.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
@@ -34,7 +34,10 @@ export interface Version {
   readonly checksum: string | null;
 }
 
-/** Describes what a plan does on this host. */
+/**
+ * Describes what a plan does on this host.
+ * @throws AgentError if the rollback would refuse to stop the node
+ */
 export async function describeRollback(
   plan: RollbackPlan,
   component: Component,
@@ -42,6 +45,7 @@ export async function describeRollback(
   records: readonly AttemptRecord[],
 ): Promise<RollbackPreview> {
   const { record } = plan;
+  if (plan.kind === 'go_back') await requireRestartable(managed, 'named', recordedRequest(record).budgets.stableMs);
   const status = await component.runtime.status();
   const names = versionNames(records);
   const version = (checksum: string | null): Version => ({ checksum, version: names.get(checksum ?? '') ?? null });
