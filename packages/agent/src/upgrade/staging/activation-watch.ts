@@ -52,6 +52,8 @@ const UNKNOWN_MS = 250;
 const NEAR_MS = 100;
 /** Within this many blocks of the height, the node is polled at the fastest rate, and its swap is prepared. */
 const NEAR_BLOCKS = 30;
+/** A node that somebody stopped this long ago is not just being restarted. */
+const STANDBY_AFTER_MS = 60_000;
 
 export interface ActivationWatchParts {
   readonly orders: StagedCommands;
@@ -199,7 +201,12 @@ export class ActivationWatch {
   }
 }
 
-function pollDelay({ height }: Activation, seen: NodeSight): number {
+export function pollDelay(
+  { height, planName }: Pick<Activation, 'height' | 'planName'>,
+  seen: Pick<NodeSight, 'height' | 'exit'>,
+): number {
+  // Without a plan file, a halt counts only if the node was seen just before it, so its start must not be missed.
+  if (planName !== null && seen.exit?.kind === 'stopped' && seen.exit.downForMs >= STANDBY_AFTER_MS) return FAR_MS;
   if (seen.height === null) return UNKNOWN_MS;
   return height - seen.height <= NEAR_BLOCKS ? NEAR_MS : FAR_MS;
 }
