@@ -4,6 +4,7 @@ import { chainHealth, HealthFixture, OLD } from '../testing/health/health-fixtur
 import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealth } from './chain-health.ts';
 import { healthValidation } from './health-validation.ts';
+import { upgradeWatch } from './upgrade-watch.ts';
 
 let fixture: HealthFixture;
 let validator: Reconciler;
@@ -310,3 +311,25 @@ function addCopies(id: string, copies: number): Promise<unknown> {
     [id, copies],
   );
 }
+
+it.each([
+  ['resolved', 'ROLLED_BACK', 'application_unknown'],
+  ['open', 'FAILED_ROLLBACK', 'application_unknown'],
+  ['open', 'ROLLED_BACK', 'keys_added'],
+  ['open', 'ROLLED_BACK', 'keys_changed'],
+] as const)('upgrade_stalled is %s after %s for %s', async (status, upgrade_phase, code) => {
+  const { db, services } = fixture;
+  const { node, id } = await upgradedNode();
+  await validator.run(fixture.at(61));
+  const reasons = JSON.stringify([{ code, params: {} }]);
+  await db.updateTable('health_validations').set({ reasons }).where('id', '=', id).execute();
+  await db
+    .updateTable('rollout_nodes')
+    .set({ status: 'failed', upgrade_phase })
+    .where('node_id', '=', node.nodeId)
+    .execute();
+  await upgradeWatch(services, new ChainEvaluators(async () => chainHealth(), services.log)).run(fixture.at(62));
+  expect(await db.selectFrom('incidents').select('status').where('node_id', '=', node.nodeId).execute()).toEqual([
+    { status },
+  ]);
+});

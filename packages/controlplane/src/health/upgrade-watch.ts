@@ -139,17 +139,37 @@ function adviceOf(check: OpenValidation, { groupId }: Suspect): string {
   return `Read its log. If the release is the cause, run: hoodctl ${command} --reason "…"`;
 }
 
+/** For the incident `i` of the rollout `o`. */
+const HAS_PASSED_SINCE = sql`exists (
+  select from rollout_nodes rn join health_validations v on v.rollout_node_id = rn.id
+   where rn.node_id = i.node_id and v.binary_name = o.binary_name and v.status = 'passed' and v.created_at > i.created_at)`;
+
 /** Ends watches, and resolves the incidents of nodes that have passed another check of the same component since. */
 async function sweep(tx: Db, now: Date): Promise<void> {
   for (const rolloutId of await endWatches(tx, now)) await wakeRollout(tx, rolloutId);
   const { rows } = await sql<{ id: string }>`
     select i.id from incidents i join rollouts o on o.id = i.rollout_id
-     where i.category = 'upgrade_regressed' and i.status <> 'resolved'
-       and exists (select from rollout_nodes rn join health_validations v on v.rollout_node_id = rn.id
-                    where rn.node_id = i.node_id and v.binary_name = o.binary_name and v.status = 'passed'
-                      and v.created_at > i.created_at)`.execute(tx);
+     where i.category = 'upgrade_regressed' and i.status <> 'resolved' and ${HAS_PASSED_SINCE}`.execute(tx);
   for (const { id } of rows)
     await resolveIncident(tx, { id, actor: ACTOR, reason: 'The node has passed a health check on another release.' });
+  await resolveEndedStalls(tx);
+}
+
+/** A stall is over once its upgrade is undone or a later check passes. Neither proves that the keys are right again. */
+async function resolveEndedStalls(tx: Db): Promise<void> {
+  const { rows } = await sql<{ id: string }>`
+    select i.id from incidents i join rollouts o on o.id = i.rollout_id
+      join rollout_nodes own on own.rollout_id = i.rollout_id and own.node_id = i.node_id
+     where i.category = 'upgrade_stalled' and i.status <> 'resolved'
+       and (own.status in ('failed', 'rolled_back') and own.upgrade_phase = 'ROLLED_BACK' or ${HAS_PASSED_SINCE})
+       and (select not bool_or(v.reasons @> '[{"code": "keys_added"}]' or v.reasons @> '[{"code": "keys_changed"}]')
+              from health_validations v where v.rollout_node_id = own.id)`.execute(tx);
+  for (const { id } of rows)
+    await resolveIncident(tx, {
+      id,
+      actor: ACTOR,
+      reason: 'The node was rolled back, or has passed a later health check.',
+    });
 }
 
 /** Lets the next batch start once a node that passed while it was still syncing reports that it is synced. */
