@@ -19,6 +19,10 @@ describe('a profile that extends a preset', () => {
     expect(presetOf(profile, 'geth')).toBe(geth);
   });
 
+  it.each(['cometbft', 'gaia', 'osmosis'])('gives %s ten minutes to load its stores', (preset) => {
+    expect(load(`extends: ${preset}`).health.startup_timeout_seconds).toBeGreaterThanOrEqual(600);
+  });
+
   it("does not download a fork of a client from the original's site", () => {
     const siteOf = (github: string) =>
       load(`extends: geth\nbinaries: [{ name: geth, releases: { github: ${github} } }]`).binaries[0].releases.base_url;

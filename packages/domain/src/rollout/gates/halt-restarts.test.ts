@@ -57,3 +57,16 @@ it('disarms a node again if its agent missed the first command', () => {
   const missed = { stageGoal: 'staged', stageState: 'armed', hasOpenCommand: false, online: true } as const;
   expect(beforeRestart('unstaged', missed)).toBe('staged');
 });
+
+it.each([
+  ['a duty', { fleet: [aNode('a', { duties: [{ name: 'leader', free: false, waitSeconds: null, missing: [] }] })] }],
+  ['a drained node', { awaitedInRotation: new Map([['a', { nodeId: 'b', why: 'syncing', since: 0 }]]) }],
+])('waits for %s until the last hour', (_, facts) => {
+  const restarts = (minutesLeft: number): boolean => {
+    const row = aRow('a');
+    const chain = { bestHeight: 1, heightGrewAt: NOW, blockIntervalMs: 60_000 };
+    const snapshot = aSnapshot({ rollout: { startAtHeight: 1 + minutesLeft }, chain, nodes: [row], ...facts });
+    return restartTurn([{ row, goal: 'armed' }], [], decisionContext(snapshot, NOW)).next !== null;
+  };
+  expect([restarts(61), restarts(60)]).toEqual([false, true]);
+});
