@@ -5,6 +5,9 @@ import type { Db } from '../db/database.ts';
 /** For a query on `nodes`. A standby that has taken over keeps the type with which it joined. */
 export const IS_VALIDATOR = sql<boolean>`(nodes.node_type = 'validator' or nodes.signing ->> 'standing' = 'active') is true`;
 
+/** `ScopedNode.signs` of the node `n`. */
+export const SIGNS = sql<boolean>`((n.signing ->> 'standing' = 'active') is true)`;
+
 /** The validators of a chain whose component does not run, or keeps crashing. */
 export async function loadDownValidators(
   db: Db,

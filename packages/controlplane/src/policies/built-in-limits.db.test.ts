@@ -29,7 +29,7 @@ async function aChain(members: Record<string, Member>, absent: Record<string, bi
   await api.writeConfig(
     `${chain_profile_id}/profile.yaml`,
     `chain_profile_id: ${chain_profile_id}
-node_types: [validator, sentry]
+node_types: [validator, sentry, full]
 binaries: [{ name: cometbft }]
 health: { healthy_expression: metrics.up == 1, synced_expression: metrics.up == 1, max_block_interval_seconds: 60 }
 ${profile}`,
@@ -92,7 +92,7 @@ ${profile}`,
       );
       return answers.filter(({ kind }) => kind === 'go').length;
     },
-    async warnings() {
+    async plan(request: object = {}) {
       const { body } = await api.call<RolloutPlanView>('POST', '/rollouts?dry_run=true', {
         ...common,
         binary_name: 'cometbft',
@@ -101,9 +101,13 @@ ${profile}`,
         target_version: 'v2',
         target_binary_url: 'https://example.org/v2',
         target_binary_checksum: checksumOf('b'),
+        ...request,
       });
       expect(body).toMatchObject({ violations: [] });
-      return body.warnings.join('\n').replaceAll(`${chain_profile_id}-`, '');
+      return body;
+    },
+    async warnings() {
+      return (await this.plan()).warnings.join('\n').replaceAll(`${chain_profile_id}-`, '');
     },
   };
 }
@@ -209,5 +213,28 @@ describe('a rollout of the sentries alone', () => {
     const chain = await aChain({ a: sentry('healthy'), b: sentry('healthy') });
     await chain.halt();
     expect(await chain.starts('a', 'b')).toBe(2);
+  });
+});
+
+describe('a node of another type that signs', () => {
+  const SIGNING = { standing: 'active', turns: 'SSSS' };
+  const standby = { node_type: 'full' };
+
+  it('goes after the nodes that do not sign, and is not the canary', async () => {
+    const chain = await aChain({ a: standby, b: { node_type: 'sentry' } });
+    await chain.report('a', SIGNING);
+    const { batches } = await chain.plan({ node_type: '*', strategy: 'canary' });
+    expect(batches.map(({ nodes }) => nodes.map(({ node_name }) => node_name))).toEqual([
+      [`${chain.id}-b`],
+      [`${chain.id}-a`],
+    ]);
+  });
+
+  it('counts against a budget for validators', async () => {
+    const chain = await aChain({ a: standby, b: standby, c: standby });
+    for (const name of ['a', 'b']) await chain.report(name, SIGNING);
+    const spec = { scope: { chains: [chain.id], node_types: ['validator'] }, max_unavailable: 1 };
+    await api.call('PUT', `/policies/disruption_budget/${chain.id}`, { spec });
+    expect(await chain.starts('a', 'b', 'c')).toBe(2);
   });
 });

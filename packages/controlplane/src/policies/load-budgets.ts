@@ -1,11 +1,12 @@
 import type { DisruptionBudget } from '@hoodcloud/contracts/policies/policy-specs';
-import { hasNodeType, type NamedNodeTypes, nodeTypesOf, SENTRY } from '@hoodcloud/domain/node/node-types';
+import { hasNodeType, type NamedNodeTypes, nodeTypesOf, SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { DOWN_AS } from '../nodes/down-as.ts';
+import { SIGNS } from '../nodes/down-validators.ts';
 import { loadPolicies } from './load-policies.ts';
 import { FLYING, isDown, isUnavailable } from './unavailable-nodes.ts';
 
@@ -85,7 +86,8 @@ async function countGroups(
 function inScope({ chains, node_types, labels }: DisruptionBudget['scope']): RawBuilder<boolean> {
   const parts = [sql<boolean>`true`];
   if (chains !== undefined) parts.push(sql`n.chain_profile_id = any(${chains}::text[])`);
-  if (node_types !== undefined) parts.push(sql`n.node_type = any(${node_types}::text[])`);
+  if (node_types !== undefined)
+    parts.push(sql`(n.node_type = any(${node_types}::text[]) or ${node_types.includes(VALIDATOR)} and ${SIGNS})`);
   for (const [label, wanted] of Object.entries(labels ?? {})) {
     parts.push(sql`n.labels->>${label} = any(${[wanted].flat()}::text[])`);
   }

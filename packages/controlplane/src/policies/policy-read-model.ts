@@ -4,6 +4,7 @@ import type { Selectable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { PoliciesTable } from '../db/generated/tables.ts';
 import { shownColumns } from '../http/views.ts';
+import { SIGNS } from '../nodes/down-validators.ts';
 
 /** API views of policies, each with the number of nodes it covers. The fleet is read once for all of them. */
 export async function policyViews(db: Db, rows: readonly Selectable<PoliciesTable>[]): Promise<PolicyView[]> {
@@ -17,8 +18,8 @@ export async function policyViews(db: Db, rows: readonly Selectable<PoliciesTabl
 
 async function scopedFleet(db: Db): Promise<ScopedNode[]> {
   const rows = await db
-    .selectFrom('nodes')
-    .select(['chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels'])
+    .selectFrom('nodes as n')
+    .select(['chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels', SIGNS.as('signs')])
     .where('state', 'not in', ['terminated', 'failed'])
     .execute();
   return rows as ScopedNode[];

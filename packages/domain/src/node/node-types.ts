@@ -27,10 +27,6 @@ export function hasNodeType(types: NodeTypes, nodeType: string): boolean {
   return types?.includes(nodeType) ?? true;
 }
 
-export function spansNodeTypes(types: NodeTypes): boolean {
-  return types?.length !== 1;
-}
-
 /**
  * The types in the order in which an ordinary release reaches them. That is the order of `listed`, or else the least
  * valuable first, so that a bad release is found before it reaches the sentries and the validators behind them.

@@ -81,6 +81,7 @@ async function plannedNodes(db: Db, sources: TargetSources, draft: RolloutDraft,
     scoped: {
       chainProfileId: facts.chainProfileId,
       nodeType: facts.nodeType,
+      signs: facts.signs,
       labels: facts.labels,
       downAs: facts.downAs,
     },

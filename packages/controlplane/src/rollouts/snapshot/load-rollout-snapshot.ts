@@ -15,6 +15,7 @@ import type { RolloutControl } from '@hoodcloud/domain/state/rollout-control';
 import { type Selectable, sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import type { RolloutControlsTable, RolloutsTable } from '../../db/generated/tables.ts';
+import { SIGNS } from '../../nodes/down-validators.ts';
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { loadHolds } from '../../nodes/node-holds.ts';
 import { loadDuties } from '../../nodes/node-readings.ts';
@@ -266,7 +267,7 @@ async function loadFleet(
         .where('other.status', 'in', ['in_progress', 'validating'])
         .as('busy'),
     )
-    .select(SUSPENDED_IN.as('suspended_in'))
+    .select([SUSPENDED_IN.as('suspended_in'), SIGNS.as('signs')])
     .where('n.id', '=', sql<string>`any(${nodeIds}::uuid[])`)
     .execute();
   const holds = await loadHolds(
@@ -281,6 +282,7 @@ async function loadFleet(
         name: row.name,
         chainProfileId: row.chain_profile_id,
         nodeType: row.node_type,
+        signs: row.signs || undefined,
         labels: row.labels as FleetNodeFacts['labels'],
         state: row.state,
         online: isOnline(row.last_heartbeat_at, now),

@@ -5,6 +5,7 @@ import type { BatchedNode } from '@hoodcloud/domain/rollout/batching/batch-plan'
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { DOWN_AS } from '../../nodes/down-as.ts';
+import { SIGNS } from '../../nodes/down-validators.ts';
 
 /** The fields of a request that determine the order of the nodes. */
 export function batchOrderOf(request: CreateRolloutRequest): BatchOrder {
@@ -22,6 +23,7 @@ export async function scopedNodes(db: Db, nodeIds: readonly string[]): Promise<M
   const rows = await db
     .selectFrom('nodes as n')
     .select(['id', 'chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels', DOWN_AS.as('downAs')])
+    .select(SIGNS.as('signs'))
     .where('id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .execute();
   return new Map(rows.map(({ id, ...node }) => [id, node as BatchedNode]));

@@ -57,6 +57,7 @@ export async function loadEligibilityFacts(
         name: group.names[at] ?? '',
         chainProfileId: group.chain_profile_id,
         nodeType: group.node_type,
+        signs: group.signs || undefined,
         labels: group.labels[at] ?? {},
         version: group.binary_version,
         state: group.state,

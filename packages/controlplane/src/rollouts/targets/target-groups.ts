@@ -4,6 +4,7 @@ import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { DOWN_AS } from '../../nodes/down-as.ts';
+import { SIGNS } from '../../nodes/down-validators.ts';
 import { HEARTBEAT_MS } from '../../nodes/liveness.ts';
 
 /** The fields of a rollout that choose its nodes. */
@@ -47,6 +48,7 @@ const SHARED = [
   'removed',
   'pinned',
   'down_as',
+  'signs',
 ] as const;
 
 /**
@@ -102,6 +104,7 @@ function selectTargetRows(db: Db, spec: TargetChoice) {
       sql<boolean>`n.removed_at is not null`.as('removed'),
       sql<boolean>`h.node_id is not null`.as('pinned'),
       DOWN_AS.as('down_as'),
+      SIGNS.as('signs'),
       HEARTBEAT_MS.as('heartbeat_ms'),
       sql<number>`row_number() over (order by n.name) - 1`.as('place'),
     ]);

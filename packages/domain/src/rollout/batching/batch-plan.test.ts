@@ -189,3 +189,18 @@ describe('with nodes that are down', () => {
     );
   });
 });
+
+test.each([[null], [['full']], [['full', 'sentry']]])(
+  'a full node that signs goes last and alone, of the types %j',
+  (nodeTypes) => {
+    const full = { chainProfileId: 'c', nodeType: 'full', labels: {} };
+    const facts = new Map([
+      ['a', { ...full, signs: true }],
+      ['b', full],
+      ['c', full],
+    ]);
+    const sizes = { batchSize: 9, canarySize: 3 };
+    const plan = planBatches({ strategy: 'canary', ...sizes, seed: 's', nodes: [...facts.keys()], facts, nodeTypes });
+    expect(Object.fromEntries(plan)).toEqual({ a: 1, b: 0, c: 0 });
+  },
+);

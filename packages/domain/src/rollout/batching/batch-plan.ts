@@ -1,5 +1,5 @@
 import { type DownAs, isDownOnPurpose } from '../../node/down-as.ts';
-import { inUpgradeOrder, type NodeTypes, spansNodeTypes } from '../../node/node-types.ts';
+import { inUpgradeOrder, type NodeTypes, VALIDATOR } from '../../node/node-types.ts';
 import { covers, type PolicyScope, type ScopedNode } from '../../policy/policy-scope.ts';
 import type { ReasonCode } from '../../reasons/reasons.ts';
 import { DomainError } from '../../state/errors.ts';
@@ -106,11 +106,13 @@ function stoppedLast({ facts }: BatchPlanInput, ids: readonly string[]): string[
   return [...ids.filter((id) => !isStopped(id)), ...ids.filter(isStopped)];
 }
 
-/** The nodes of each type, in the order of the types. */
+/** The nodes of each type, in the order of the types. A node that signs goes with the validators. */
 function byNodeType({ nodeTypes, facts }: BatchPlanInput, ids: readonly string[]): (readonly string[])[] {
-  if (nodeTypes === undefined || !spansNodeTypes(nodeTypes)) return [ids];
-  const typeOf = (id: string): string => facts?.get(id)?.nodeType ?? '';
-  return inUpgradeOrder(ids.map(typeOf), nodeTypes).map((type) => ids.filter((id) => typeOf(id) === type));
+  if (nodeTypes === undefined) return [ids];
+  const typeOf = (id: string): string => (facts?.get(id)?.signs ? VALIDATOR : (facts?.get(id)?.nodeType ?? ''));
+  return inUpgradeOrder(ids.map(typeOf), nodeTypes && [...nodeTypes, VALIDATOR]).map((type) =>
+    ids.filter((id) => typeOf(id) === type),
+  );
 }
 
 /** A node that is down may stay down and prove nothing, so running ones are preferred, or added to those that are listed. */
