@@ -1,4 +1,5 @@
 import { type PolicyView, policySchema } from '@hoodcloud/contracts/http/policies';
+import { budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import { covers, type PolicyScope, type ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import type { Selectable } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -11,7 +12,10 @@ export async function policyViews(db: Db, rows: readonly Selectable<PoliciesTabl
   const fleet = rows.length === 0 ? [] : await scopedFleet(db);
   return rows.map((row) => {
     const spec = row.spec as PolicyView['spec'] & { readonly scope?: PolicyScope };
-    const covered = fleet.filter((node) => covers(spec.scope ?? {}, node)).length;
+    const scope = spec.scope ?? {};
+    const covered = fleet.filter((node) =>
+      row.kind === 'disruption_budget' ? budgetGroupOf({ scope, per: null }, node) !== null : covers(scope, node),
+    ).length;
     return { ...shownColumns(policySchema, row), spec, covered_nodes: covered };
   });
 }

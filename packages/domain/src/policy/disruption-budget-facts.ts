@@ -1,3 +1,4 @@
+import { VALIDATOR } from '../node/node-types.ts';
 import { covers, type PolicyScope, type ScopedNode } from './policy-scope.ts';
 
 /** An active disruption budget, counted over the whole fleet at the time of the decision. */
@@ -41,6 +42,6 @@ export function budgetLimit(maxUnavailable: number | string, members: number): B
 
 /** The budget's group that the node belongs to; null when the budget does not apply to it. */
 export function budgetGroupOf({ scope, per }: Pick<BudgetFacts, 'scope' | 'per'>, node: ScopedNode): string | null {
-  if (!covers(scope, node)) return null;
+  if (!covers(scope, node) && !(node.signs && covers(scope, { ...node, nodeType: VALIDATOR }))) return null;
   return per === null ? '' : (node.labels[per] ?? '');
 }

@@ -17,3 +17,7 @@ test.each([
 ])('scope %j covers the node: %s', (scope, expected) => {
   expect(covers(scope, node)).toBe(expected);
 });
+
+test('a standby that signs keeps the windows of its own type, because those of two types may never overlap', () => {
+  expect(covers({ node_types: ['validator'] }, { ...node, nodeType: 'full', signs: true })).toBe(false);
+});

@@ -1,5 +1,3 @@
-import { VALIDATOR } from '../node/node-types.ts';
-
 /** The nodes that a policy applies to. An omitted field matches all nodes, so an empty scope is the whole fleet. */
 export interface PolicyScope {
   /** Chains, by `chain_profile_id`. */
@@ -13,7 +11,7 @@ export interface PolicyScope {
 export interface ScopedNode {
   readonly chainProfileId: string;
   readonly nodeType: string;
-  /** Its key is an active validator's, so it also counts as a validator, whatever type it joined with. */
+  /** Its key is an active validator's, so batches and budgets count it as a validator, whatever type it joined with. */
   readonly signs?: boolean | undefined;
   readonly labels: Readonly<Record<string, string>>;
 }
@@ -21,8 +19,7 @@ export interface ScopedNode {
 /** Whether a policy applies to a node. */
 export function covers(scope: PolicyScope, node: ScopedNode): boolean {
   if (scope.chains !== undefined && !scope.chains.includes(node.chainProfileId)) return false;
-  const isOfType = (type: string): boolean => type === node.nodeType || (type === VALIDATOR && node.signs === true);
-  if (scope.node_types !== undefined && !scope.node_types.some(isOfType)) return false;
+  if (scope.node_types !== undefined && !scope.node_types.includes(node.nodeType)) return false;
   return Object.entries(scope.labels ?? {}).every(([label, wanted]) => {
     const value = node.labels[label];
     return value !== undefined && (typeof wanted === 'string' ? value === wanted : wanted.includes(value));
