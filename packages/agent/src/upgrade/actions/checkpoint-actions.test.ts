@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Checkpoints } from '../../checkpoint/checkpoints.ts';
+import * as freeSpace from '../../host/free-space.ts';
 import { signState, treeOf, writeFiles } from '../../testing/chain-data.ts';
 import { ConfigAgent, type Fields } from '../../testing/upgrade/config-agent.ts';
 import { sweepCheckpoints } from '../checkpoint-expiry.ts';
@@ -332,3 +333,19 @@ it('never changes a key or a signing state, and restores everything else, in gen
   });
   await fc.assert(property, { seed: 7, numRuns: byRun({ sample: 10, full: 300 }) });
 }, 600_000);
+
+it("counts the migration's space when it prepares a checkpoint, and again once it has taken it", async () => {
+  const { agent, host, old } = await migratingNode();
+  onTestFinished(() => void vi.restoreAllMocks());
+  const prepare = vi.spyOn(Checkpoints.prototype, 'prepare');
+  const take = vi.spyOn(Checkpoints.prototype, 'take');
+  vi.spyOn(freeSpace, 'requireFreeSpace').mockImplementation(async (_, bytes) => {
+    if (bytes === 1_000 && take.mock.calls.length > 0) throw new Error('the copy has filled the disk');
+  });
+  const result = await agent.send(UPGRADE, { ...AUTO, presetFreeBytes: 1_000n });
+  expect([prepare.mock.calls[0]?.[1].migrationBytes, result?.errorCode, host.process?.checksum]).toEqual([
+    1_000,
+    'no_checkpoint',
+    old.checksum,
+  ]);
+});
