@@ -12,6 +12,7 @@ const VERBS = {
   'test:full': ['./verbs/test-full.mjs', 'also run the long tests (*.full.*) and the mutants'],
   'test:compat': ['./verbs/test-compat.mjs', 'test against the interfaces and stored data of earlier releases'],
   crash: ['./verbs/crash.mjs', 'inject agent, host and network faults into upgrades: crash [--all]'],
+  drill: ['./verbs/drill.mjs', 'disturb upgrades of a real chain: drill [--seed N] [--minutes M] [--package FILE]'],
   faults: ['./verbs/faults.mjs', 'run ten rollouts while Postgres, Temporal, NATS and the roles are killed'],
   'test:api': ['./verbs/test-api.mjs', 'run Schemathesis against the served OpenAPI document: test:api [--all]'],
   check: ['./verbs/check.mjs', 'check format, lint, types, unused code, imports, generated files and compatibility'],

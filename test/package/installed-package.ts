@@ -27,22 +27,18 @@ export async function installPackage(): Promise<InstalledPackage> {
   const dispose = (): void => rmSync(folder, { recursive: true, force: true });
   try {
     chmodSync(folder, 0o755);
-    const prefix = join(folder, 'prefix');
-    await npm(
-      folder,
-      'install',
-      '--global',
-      '--offline',
-      '--prefix',
-      prefix,
-      cacheIn(folder),
-      await packTarball(folder),
-    );
-    return installedAt(prefix, dispose);
+    return installedAt(await installTarball(folder, await packTarball(folder)), dispose);
   } catch (error) {
     dispose();
     throw error;
   }
+}
+
+/** Runs `npm install --global` into `folder`. @returns npm's prefix */
+export async function installTarball(folder: string, tarball: string): Promise<string> {
+  const prefix = join(folder, 'prefix');
+  await npm(folder, 'install', '--global', '--offline', '--prefix', prefix, cacheIn(folder), tarball);
+  return prefix;
 }
 
 /** Runs `npm pack` on the work tree. @returns the path of the tarball in `folder` */

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
@@ -25,4 +26,13 @@ export function readText(file) {
     if (error.code === 'ENOENT' || error.code === 'EISDIR') return undefined;
     throw error;
   }
+}
+
+/** @returns {Promise<string>} a short hash of those files, whether or not their changes are committed */
+export async function workTreeHash() {
+  const hash = createHash('sha256');
+  for (const file of (await trackedFiles()).sort()) {
+    if (existsSync(join(ROOT, file))) hash.update(`\0${file}\0`).update(readFileSync(join(ROOT, file)));
+  }
+  return hash.digest('hex').slice(0, 16);
 }

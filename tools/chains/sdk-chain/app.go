@@ -51,9 +51,10 @@ func newApp(logger log.Logger, db dbm.DB, options servertypes.AppOptions) server
 		ctx.KVStore(app.UnsafeFindStoreKey("evidence")).Set([]byte("placeholder"), []byte{1})
 		return app.InitChainer(ctx, request)
 	})
+	startVariant(home, db, logger)
 	prepareRelease(upgrades, db, logger)
 	if err := app.Load(true); err != nil {
 		panic(err)
 	}
-	return app
+	return slowApp{app, home}
 }

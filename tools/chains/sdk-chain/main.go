@@ -1,6 +1,7 @@
 // Command forkd is a Cosmos SDK chain for tests. It has the modules for upgrade proposals and for jailing, and no others.
 //
 // Releases differ only in the variables of release.go, which are set with -ldflags, so the sources are compiled once.
+// Drills need many more releases, which they describe as in variant.go.
 package main
 
 import (
@@ -32,6 +33,7 @@ import (
 )
 
 func main() {
+	readVariant()
 	if err := run(filepath.Join(os.Getenv("HOME"), ".forkd")); err != nil {
 		fmt.Fprintln(os.Stderr, "forkd:", err)
 		os.Exit(1)
@@ -49,7 +51,9 @@ func run(defaultHome string) error {
 		if err := client.SetCmdClientContextHandler(clientCtx.WithCmdContext(cmd.Context()), cmd); err != nil {
 			return err
 		}
-		return server.InterceptConfigsPreRunHandler(cmd, "", nil, cometconfig.DefaultConfig())
+		err := server.InterceptConfigsPreRunHandler(cmd, "", nil, cometconfig.DefaultConfig())
+		configureVariant(server.GetServerContextFromCmd(cmd).Config)
+		return err
 	}
 	server.AddCommands(root, defaultHome, newApp, nil, func(*cobra.Command) {})
 	addresses := clientCtx.TxConfig.SigningContext()

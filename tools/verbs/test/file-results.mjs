@@ -1,19 +1,14 @@
-import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { cacheDir, ROOT } from '../../bootstrap/paths.mjs';
 import { runCollected } from '../../bootstrap/run-command.mjs';
-import { trackedFiles } from '../../checks/tracked-files.mjs';
+import { workTreeHash } from '../../checks/tracked-files.mjs';
 
 /** @typedef {{ file: string, passed: boolean, seconds: number }} FileResult */
 
 /** @returns {Promise<string>} where full runs record their results for the work tree as it is now */
 export async function resultsPath() {
-  const hash = createHash('sha256');
-  for (const file of (await trackedFiles()).sort()) {
-    if (existsSync(join(ROOT, file))) hash.update(`\0${file}\0`).update(readFileSync(join(ROOT, file)));
-  }
-  return join(cacheDir(), 'full-runs', `${hash.digest('hex').slice(0, 16)}.jsonl`);
+  return join(cacheDir(), 'full-runs', `${await workTreeHash()}.jsonl`);
 }
 
 /**

@@ -26,6 +26,8 @@ export interface ChainParameters {
 export interface SdkPlace extends ValidatorPlace {
   /** It follows the chain without a stake, as a sentry or an RPC node does. */
   readonly follower?: boolean;
+  /** 100,000,000 by default. */
+  readonly stake?: number;
   /** The names of its only peers. By default it is connected to every other node. */
   readonly peers?: readonly string[];
 }
@@ -40,7 +42,7 @@ export function appToml(haltHeight: number): string {
   return `minimum-gas-prices = "0stake"\nhalt-height = ${haltHeight}\n\n[grpc]\nenable = false\n`;
 }
 
-/** The files and accounts of a new Cosmos SDK chain whose validators have equal stakes. */
+/** The files and accounts of a new Cosmos SDK chain. */
 export class SdkNetwork {
   /** Every node, including those without a stake. */
   readonly validators: (Validator & SdkPlace)[] = [];
@@ -158,11 +160,11 @@ export class SdkNetwork {
     }
     const genesis = this.#config('client', 'genesis.json');
     await mkdir(this.#config('client', 'gentx'));
-    for (const { name, host } of places.filter(({ follower }) => !follower)) {
+    for (const { name, host, stake = 100_000_000 } of places.filter(({ follower }) => !follower)) {
       await copyFile(genesis, this.#config(name, 'genesis.json'));
       const output = ['--output-document', this.#config('client', `gentx/${name}.json`)];
       const flags = ['--chain-id', CHAIN_ID, '--ip', host, ...output, ...this.#keyring];
-      await this.#cli(name, 'genesis', 'gentx', name, '100000000stake', ...flags);
+      await this.#cli(name, 'genesis', 'gentx', name, `${stake}stake`, ...flags);
     }
     await this.#cli('client', 'genesis', 'collect-gentxs');
     const document = JSON.parse(await readFile(genesis, 'utf8'));

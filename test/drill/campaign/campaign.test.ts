@@ -1,0 +1,67 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { PROPERTIES } from '../properties/judge.ts';
+import { nameOf } from '../run/scenario.ts';
+import { Campaign, worthRepeating } from './campaign.ts';
+import { loadCatalog, scenarioNamed } from './catalog.ts';
+import { EXPECTED_FAILURES } from './expected-failures.ts';
+import { allPairs, nextScenario, pairsOf } from './plan.ts';
+
+const catalog = await loadCatalog();
+const exploring = (seed, verdicts = []) => new Campaign(catalog, { seed, scenarios: [], explores: true }, verdicts);
+
+function playNext(campaign, result = 'passed') {
+  const scenario = campaign.take();
+  campaign.finish({ scenario: nameOf(scenario), result, faults: [], lines: [] });
+  return scenario;
+}
+
+it.each(['1', '2'])('covers every pair in half as many runs (seed %s)', (seed) => {
+  const [campaign, pairs] = [exploring(seed), allPairs(catalog)];
+  const covered = Array.from({ length: pairs.length / 2 }, () => playNext(campaign)).flatMap(pairsOf);
+  expect(new Set(covered)).toEqual(new Set(pairs));
+  expect(campaign.uncovered).toEqual([]);
+});
+
+it('goes on after an interruption as it would have', () => {
+  const campaign = exploring('1');
+  for (const result of ['passed', 'did not count', 'failed']) playNext(campaign, result);
+  expect(exploring('1', campaign.verdicts).take()).toEqual(campaign.take());
+});
+
+it('tries a scenario that does not count three times, and then reports it as left', () => {
+  const scenarios = ['systemd,patch,good'];
+  const campaign = new Campaign(catalog, { seed: '1', scenarios, explores: false }, []);
+  for (let tries = 0; tries < 3; tries += 1) playNext(campaign, 'did not count');
+  expect([campaign.take(), campaign.uncovered]).toEqual([undefined, scenarios]);
+});
+
+it('repeats what failed and a fifth of the rest', () => {
+  const passed = Array.from({ length: 10 }, (_, index) => ({ scenario: `${index}`, result: 'passed', faults: [] }));
+  const again = worthRepeating([...passed, { scenario: 'bad', result: 'failed', faults: ['no-page'] }], '1');
+  expect([again[0], again.length]).toEqual(['bad', 3]);
+});
+
+it('reads the name of any scenario back', () => {
+  const readsBack = (seed) => {
+    const scenario = nextScenario(catalog, new Set(), seed);
+    expect(scenarioNamed(nameOf(scenario), catalog)).toEqual(scenario);
+  };
+  fc.assert(fc.property(fc.string(), readsBack), { seed: 1 });
+});
+
+it.each([
+  ['docker,patch,good', 'the runtime "docker"'],
+  ['systemd,patch', 'the release ""'],
+  ['systemd,patch,good,reboot@armed:rpc', 'the moment "armed" is not possible here. Choose from: before, swap, check.'],
+  ['systemd,patch,good,reboot@before:first', 'the target "first"'],
+])('names the wrong part of %s', (name, message) => {
+  expect(() => scenarioNamed(name, catalog)).toThrow(message);
+});
+
+it('expects only failures that a campaign can see end', () => {
+  for (const { fault, where, shownBy } of EXPECTED_FAILURES) {
+    expect(Object.values(PROPERTIES).flatMap(Object.keys)).toContain(fault);
+    expect(nameOf(scenarioNamed(shownBy, catalog))).toMatch(where);
+  }
+});

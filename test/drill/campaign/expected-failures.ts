@@ -1,0 +1,11 @@
+/** A fault of today's product that is known and not fixed yet. It does not fail a campaign, but its absence does. */
+export interface ExpectedFailure {
+  readonly why: string;
+  readonly fault: string;
+  /** The scenarios in which it is expected, by their names. */
+  readonly where: RegExp;
+  /** A scenario that shows it every time. Each campaign begins with these. */
+  readonly shownBy: string;
+}
+
+export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [];

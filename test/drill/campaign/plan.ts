@@ -1,0 +1,53 @@
+import { createHash } from 'node:crypto';
+import { RELEASES } from '../run/releases.ts';
+import type { Catalog, Operation, Scenario, Strike } from '../run/scenario.ts';
+import { isAtSwap, momentsOf, RUNTIMES, TARGETS } from './catalog.ts';
+
+/** Each operation with each release and each disturbance that can meet it. */
+export function allPairs({ operations, disturbances }: Catalog): string[] {
+  return [...operations].flatMap(([name, operation]) => {
+    const meeting = [...disturbances].filter(([, one]) => momentsOf(operation, one).length > 0).map(([key]) => key);
+    return [...operation.releases, ...meeting].map((other) => `${name} ${other}`);
+  });
+}
+
+export function pairsOf({ operation, release, strikes }: Scenario): string[] {
+  return [release, ...strikes.map(({ disturbance }) => disturbance)].map((other) => `${operation} ${other}`);
+}
+
+/** An order that depends only on the seed and the items. */
+export function shuffled<T extends string>(items: Iterable<T>, seed: string): T[] {
+  const rank = (item: T): number => createHash('sha256').update(`${seed} ${item}`).digest().readUIntBE(0, 6);
+  return [...items].sort((one, other) => rank(one) - rank(other));
+}
+
+/**
+ * A scenario with up to two disturbances that covers some of the open pairs. With none open, it is a random one.
+ * @param seed differs for each run
+ */
+export function nextScenario({ operations, disturbances }: Catalog, open: ReadonlySet<string>, seed: string): Scenario {
+  const pick = <T extends string>(items: Iterable<T>, salt = ''): T => shuffled(items, seed + salt)[0] as T;
+  const name = pick(open.size > 0 ? open : operations.keys()).split(' ')[0] as string;
+  const operation = operations.get(name) as Operation;
+  const isWanted = (other: string): boolean => open.size === 0 || open.has(`${name} ${other}`);
+  const release = pick(operation.releases.filter(isWanted)) ?? 'good';
+  const strikes: Strike[] = [];
+  for (const key of shuffled(disturbances.keys(), seed).filter(isWanted)) {
+    const one = disturbances.get(key);
+    const clashes = strikes.some(({ disturbance }) => disturbances.get(disturbance)?.hits === one?.hits);
+    const moment = one && pick(momentsOf(operation, one), key);
+    if (moment === undefined || clashes || strikes.length === 2) continue;
+    // The validator goes last, so a bad release or another disturbance may end the rollout before its turn.
+    const reachesAll = operation.isFork || (RELEASES[release] === 'good' && strikes.length === 0);
+    const targets = isAtSwap(moment) ? ['first', ...(reachesAll ? ['validator'] : [])] : TARGETS;
+    strikes.push({ disturbance: key, moment, target: pick(targets, key) });
+  }
+  return { runtime: pick(RUNTIMES), operation: name, release, strikes };
+}
+
+/** Each operation under each runtime, with a good release and no disturbance. */
+export function calmScenarios({ operations }: Catalog): Scenario[] {
+  return RUNTIMES.flatMap((runtime) =>
+    [...operations.keys()].map((operation): Scenario => ({ runtime, operation, release: 'good', strikes: [] })),
+  );
+}

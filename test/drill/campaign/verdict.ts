@@ -1,0 +1,60 @@
+import type { History } from '../history/history.ts';
+import { judge, type Violation } from '../properties/judge.ts';
+import { timeline } from '../properties/timeline.ts';
+import type { ExpectedFailure } from './expected-failures.ts';
+
+export interface Verdict {
+  readonly scenario: string;
+  readonly result: 'passed' | 'failed' | 'failed as expected' | 'did not count';
+  readonly faults: readonly string[];
+  /** What to print below the result. */
+  readonly lines: readonly string[];
+}
+
+export function verdictOf(history: History, expected: readonly ExpectedFailure[]): Verdict {
+  const { scenario } = history;
+  const { violations, spoiled } = judge(history);
+  const faults = [...new Set(violations.map(({ fault }) => fault))];
+  if (spoiled !== undefined) {
+    const seen = faults.length > 0 ? [`Seen all the same: ${faults.join(', ')}.`] : [];
+    return { scenario, result: 'did not count', faults: [], lines: [spoiled, ...seen] };
+  }
+  const isExpected = (fault: string): boolean =>
+    expected.some((one) => one.fault === fault && one.where.test(scenario));
+  const gone = expected.filter(({ shownBy, fault }) => shownBy === scenario && !faults.includes(fault));
+  const lines = [
+    ...faults
+      .filter((fault) => !isExpected(fault))
+      .flatMap((fault) =>
+        describe(
+          history,
+          violations.filter((one) => one.fault === fault),
+        ),
+      ),
+    ...gone.map(({ fault, why }) => `${fault} is no longer seen. Remove it from the expected failures: ${why}`),
+  ];
+  return {
+    scenario,
+    faults,
+    lines,
+    result: lines.length > 0 ? 'failed' : faults.length > 0 ? 'failed as expected' : 'passed',
+  };
+}
+
+function describe(history: History, alike: readonly Violation[]): string[] {
+  const headline = ({ property, fault, text, since, at }: Violation): string =>
+    `${property} (${fault}), ${at > since ? `from ${since.toFixed(0)} to` : 'at'} ${at.toFixed(0)} s: ${text}`;
+  return [...alike.map(headline), ...timeline(history, alike[0] as Violation)];
+}
+
+export function summaryOf(verdicts: readonly Verdict[]): string[] {
+  const tally = (words: readonly string[]): string =>
+    [...new Set(words)]
+      .sort()
+      .map((word) => `${words.filter((one) => one === word).length} ${word}`)
+      .join(', ') || 'none';
+  return [
+    `Runs: ${tally(verdicts.map(({ result }) => result))}.`,
+    `Runs with each fault: ${tally(verdicts.flatMap(({ faults }) => faults))}.`,
+  ];
+}

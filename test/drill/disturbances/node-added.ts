@@ -1,0 +1,9 @@
+import type { Disturbance } from '../run/scenario.ts';
+
+export const disturbance: Disturbance = {
+  moments: ['armed', 'swap', 'check'],
+  hits: 'chain',
+  circumstances: [],
+  seconds: 0,
+  begin: ({ fleet }) => fleet.addSpare().then(() => undefined),
+};

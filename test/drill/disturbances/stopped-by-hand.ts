@@ -1,0 +1,18 @@
+import type { Disturbance } from '../run/scenario.ts';
+
+export const disturbance: Disturbance = {
+  // At the swap the service is down already, and a stop leaves no trace that anybody could see.
+  moments: ['before', 'armed', 'check'],
+  hits: 'host',
+  circumstances: ['interrupted'],
+  async begin(run, host) {
+    await run.needs(`${host.name} to run`, ({ nodes }) => nodes[host.name]?.height, 60);
+    await host.sh(run.fleet.runtime.stop);
+    const end = run.declare('stopped', host.name);
+    return async () => {
+      end();
+      await run.sees(10, () => true);
+      await host.sh(run.fleet.runtime.start);
+    };
+  },
+};

@@ -1,0 +1,92 @@
+import { mkdirSync, readFileSync } from 'node:fs';
+import { availableParallelism, loadavg } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { programImage } from '@hoodcloud/testkit/chains/program-image';
+import { ensureSdkReleases } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
+import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { type Agenda, Campaign, worthRepeating } from './campaign/campaign.ts';
+import { loadCatalog, scenarioNamed } from './campaign/catalog.ts';
+import { EXPECTED_FAILURES } from './campaign/expected-failures.ts';
+import { fixPackage } from './campaign/package.ts';
+import { calmScenarios } from './campaign/plan.ts';
+import { historiesIn, saveRun } from './campaign/records.ts';
+import { summaryOf, type Verdict, verdictOf } from './campaign/verdict.ts';
+import { play } from './run/play.ts';
+import { nameOf } from './run/scenario.ts';
+
+const USAGE =
+  'npm run drill -- [--seed N] [--minutes M] [--package FILE] [--lanes N] [--calm | --repeat DIRECTORY | SCENARIO…]';
+const OPTIONS = {
+  seed: { type: 'string', default: '1' },
+  minutes: { type: 'string', default: '60' },
+  lanes: { type: 'string', default: String(availableParallelism()) },
+  package: { type: 'string' },
+  calm: { type: 'boolean' },
+  repeat: { type: 'string' },
+} as const;
+
+/** @returns 0 if the agenda is covered without a failure, 1 after a failure, and 3 if some of it is left */
+async function drill(): Promise<number> {
+  const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
+  for (const flag of ['seed', 'minutes', 'lanes'] as const) {
+    if (!/^\d+$/.test(values[flag])) throw new Error(`--${flag} must be a whole number, not "${values[flag]}".`);
+  }
+  const { seed, repeat, calm } = values;
+  const catalog = await loadCatalog();
+  // The list describes today's product.
+  const expected = values.package === '0.3.0' ? [] : EXPECTED_FAILURES;
+  const verdictsIn = (folder: string): Verdict[] => Array.from(historiesIn(folder), (one) => verdictOf(one, expected));
+  const chosen = [
+    ...positionals.map((name) => nameOf(scenarioNamed(name, catalog))),
+    ...(calm ? calmScenarios(catalog).map(nameOf) : []),
+    ...(repeat ? worthRepeating(verdictsIn(repeat), seed) : []),
+  ];
+  if (repeat && chosen.length === 0) throw new Error(`--repeat: ${repeat} holds no run that counted.`);
+  const explores = chosen.length === 0;
+  const agenda: Agenda = { seed, explores, scenarios: explores ? expected.map(({ shownBy }) => shownBy) : chosen };
+
+  const { tarball, prefix, folder: home } = await fixPackage(values.package);
+  const kind = positionals.length > 0 ? 'named' : calm ? 'calm' : repeat ? 'repeat' : 'pairs';
+  const folder = join(home, `${kind}-${seed}`);
+  mkdirSync(folder, { recursive: true });
+  console.log(`Package: ${tarball}\nRuns are saved in ${folder}\n`);
+  const show = ({ result, scenario, lines }: Verdict, remark = ''): void => {
+    const again =
+      result === 'failed' ? [`To repeat it: npm run drill -- --package ${values.package ?? tarball} ${scenario}`] : [];
+    console.log([`${result}: ${scenario}${remark}`, ...lines, ...again].join('\n  '));
+  };
+  const campaign = new Campaign(catalog, agenda, kind === 'named' ? [] : verdictsIn(folder));
+  for (const verdict of campaign.verdicts) show(verdict);
+
+  const { path } = (await ensureSdkReleases(['v1'])).v1;
+  const forkd = { path, content: readFileSync(path), image: await programImage('forkd', path, FORKD_ON_HOST.home) };
+  const endMs = Date.now() + Number(values.minutes) * 60_000;
+  const lane = async (): Promise<void> => {
+    while (Date.now() < endMs) {
+      const [scenario, startedMs] = [campaign.take(), Date.now()];
+      if (scenario === undefined) return;
+      const played = await play(scenario, catalog, { forkd, prefix });
+      saveRun(folder, played);
+      const verdict = verdictOf(played.history, expected);
+      campaign.finish(verdict);
+      show(verdict, ` (${Math.round((Date.now() - startedMs) / 1000)} s, load ${loadavg()[1]?.toFixed(0)})`);
+    }
+  };
+  await Promise.all(Array.from({ length: Number(values.lanes) }, lane));
+
+  const { verdicts, uncovered } = campaign;
+  console.log(
+    ['', ...summaryOf(verdicts), `Scenarios and pairs without a run that counted: ${uncovered.length}.`].join('\n'),
+  );
+  return verdicts.some(({ result }) => result === 'failed') ? 1 : uncovered.length > 0 ? 3 : 0;
+}
+
+// The labs remove their hosts at the exit, which a signal without a listener would skip.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
+process.exit(
+  await drill().catch((error: Error) => {
+    console.error(`${error.message}\nUsage: ${USAGE}`);
+    return 2;
+  }),
+);

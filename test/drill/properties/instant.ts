@@ -1,0 +1,127 @@
+import type { Circumstance, Deed, History, NodeTruth, Quality, Sample } from '../history/history.ts';
+
+const BEHIND_BLOCKS = 8;
+/** Of the last twenty. A good restart costs fewer. */
+const MISSED_BLOCKS = 6;
+const CRASH_MEMORY_SECONDS = 75;
+const HALT_SECONDS = 20;
+
+export interface Trouble {
+  readonly what: 'down' | 'crashing' | 'behind' | 'missing blocks' | 'halted';
+  /** Of any trouble without a break. */
+  readonly since: number;
+}
+
+/** What is remembered of a node across samples in which it could not be read. */
+interface Past {
+  readonly process: string | null;
+  readonly release: string | null;
+  readonly keyFile: string | null;
+  readonly signedHeight: number;
+  readonly restartedAt: number;
+  readonly wasCalledReady: boolean;
+}
+
+const NO_PAST: Past = {
+  process: null,
+  release: null,
+  keyFile: null,
+  signedHeight: 0,
+  restartedAt: Number.NEGATIVE_INFINITY,
+  wasCalledReady: false,
+};
+
+/** One sample, with what follows from the samples before it. */
+export class Instant {
+  readonly history: History;
+  readonly sample: Sample;
+  readonly previous: Instant | undefined;
+  /** By node, and `chain`. A node that a person has stopped has none. */
+  readonly troubles = new Map<string, Trouble>();
+  readonly #pasts = new Map<string, Past>();
+  readonly #grewAt: number;
+
+  constructor(history: History, sample: Sample, previous?: Instant) {
+    this.history = history;
+    this.sample = sample;
+    this.previous = previous;
+    this.#grewAt = previous?.sample.height === sample.height ? previous.#grewAt : sample.at;
+    if (sample.at - this.#grewAt > HALT_SECONDS) this.troubles.set('chain', { what: 'halted', since: this.#grewAt });
+    for (const [name, node] of Object.entries(sample.nodes)) {
+      const past = this.#remember(name, node);
+      this.#pasts.set(name, past);
+      const what = this.is('stopped', name) ? null : this.#troubleOf(node, past);
+      if (what) this.troubles.set(name, { what, since: previous?.troubles.get(name)?.since ?? sample.at });
+    }
+  }
+
+  /** What was known of a node up to the previous sample. */
+  past(name: string): Past {
+    return this.previous === undefined ? NO_PAST : (this.previous.#pasts.get(name) ?? NO_PAST);
+  }
+
+  /**
+   * @param node omitted: any
+   * @param withinSeconds it may have ended this long ago
+   */
+  is(circumstance: Circumstance, node?: string, withinSeconds = 0): boolean {
+    const { at } = this.sample;
+    return this.history.spans.some(
+      (span) =>
+        span.circumstance === circumstance &&
+        (span.node === undefined || node === undefined || span.node === node) &&
+        span.from <= at &&
+        at <= (span.to ?? at) + withinSeconds,
+    );
+  }
+
+  was(circumstance: Circumstance, node?: string): boolean {
+    return this.is(circumstance, node, Number.POSITIVE_INFINITY);
+  }
+
+  qualityOf(release: string | null): Quality | undefined {
+    return this.history.releases[release ?? ''];
+  }
+
+  /** Those since the previous sample. */
+  get deeds(): Deed[] {
+    return this.history.deeds.filter(({ at }) => at > (this.previous?.sample.at ?? 0) && at <= this.sample.at);
+  }
+
+  /** From here on, the old release cannot run. */
+  get hasForked(): boolean {
+    return this.history.fork !== undefined && this.sample.height >= this.history.fork.height - 1;
+  }
+
+  #remember(name: string, node: NodeTruth): Past {
+    const past = this.past(name);
+    const { at, said } = this.sample;
+    const isSameRelease = (node.release ?? past.release) === past.release;
+    const hasRestarted = node.release !== null && node.process !== past.process;
+    return {
+      process: node.release === null ? past.process : node.process,
+      release: node.release ?? past.release,
+      keyFile: node.keyFile ?? past.keyFile,
+      signedHeight: Math.max(node.signedHeight ?? 0, past.signedHeight),
+      restartedAt: !isSameRelease ? NO_PAST.restartedAt : hasRestarted ? at : past.restartedAt,
+      wasCalledReady:
+        past.wasCalledReady ||
+        (said?.rollout?.version === this.history.fork?.release && said?.rollout?.readyForFork.includes(name) === true),
+    };
+  }
+
+  #troubleOf(node: NodeTruth, { release, restartedAt }: Past): Trouble['what'] | null {
+    const { at, height, votes } = this.sample;
+    if (node.height === null) return 'down';
+    if (height - node.height > BEHIND_BLOCKS) return 'behind';
+    if (this.qualityOf(release) === 'bad' && at - restartedAt < CRASH_MEMORY_SECONDS) return 'crashing';
+    const isMissing = votes.replaceAll('.', '').length >= MISSED_BLOCKS && !this.troubles.has('chain');
+    return isMissing && node.keyFile?.startsWith(this.history.validatorKey) ? 'missing blocks' : null;
+  }
+}
+
+export function instantsOf(history: History): Instant[] {
+  const instants: Instant[] = [];
+  for (const sample of history.samples) instants.push(new Instant(history, sample, instants.at(-1)));
+  return instants;
+}

@@ -1,0 +1,130 @@
+import { describe, expect, it } from 'vitest';
+import { verdictOf } from '../campaign/verdict.ts';
+import { emptyHistory } from '../history/history.ts';
+import { judge, PROPERTIES } from './judge.ts';
+
+const DOWN = { process: null, release: null, height: null, loadedKey: null };
+const INCIDENT = { id: 'i', category: 'upgrade_failed', severity: 'critical', node: 'rpc', summary: 'It is down.' };
+const FORK = { fork: { height: 110, release: 'v2.0.0' } };
+const BAD = { releases: { 'v1.0.1': 'bad' } };
+const span = (circumstance, node?, to?) => ({ spans: [{ circumstance, node, from: 20, to }] });
+const command = (fields) => ({ deeds: [{ at: 31, text: 'hoodctl', ...fields }] });
+const notified = (type) => ({ notifications: [{ at: 30, type }] });
+
+/** Four minutes of a healthy fleet on v1.0.1, changed from the 20th second on. */
+function historyWith(change?, more = {}, seconds = 240) {
+  const samples = Array.from({ length: seconds / 2 }, (_, index) => {
+    const height = 100 + index;
+    const node = (key) => ({
+      process: '1',
+      release: 'v1.0.1',
+      height,
+      loadedKey: key,
+      keyFile: `${key} 1`,
+      signedHeight: height,
+    });
+    const shown = (signing) => ({ state: 'healthy', version: 'v1.0.1', signing });
+    const rollout = { id: 'r', version: 'v1.0.1', status: 'completed', nodes: { rpc: 'succeeded' }, readyForFork: [] };
+    const said = {
+      nodes: { validator: shown('signing'), rpc: shown(null) },
+      incidents: [],
+      incidentsInMetrics: 0,
+      rollout,
+    };
+    const sample = {
+      at: index * 2,
+      height,
+      votes: '.'.repeat(20),
+      hasEvidence: false,
+      said,
+      nodes: { validator: node('AA'), rpc: node('BB') },
+    };
+    if (sample.at >= 20) change?.(sample);
+    return sample;
+  });
+  return { ...emptyHistory('one'), validatorKey: 'AA', releases: { 'v1.0.1': 'good' }, samples, ...more };
+}
+
+const faultsOf = (history) => judge(history).violations.map(({ fault }) => fault);
+const rpc = (fields) => (sample) => Object.assign(sample.nodes.rpc, fields);
+const chain = (fields) => (sample) => Object.assign(sample, fields);
+const said = (fields) => (sample) => Object.assign(sample.said, fields);
+const rollout = (fields) => (sample) => Object.assign(sample.said.rollout, fields);
+const shownAs = (fields) => (sample) => Object.assign(sample.said.nodes.rpc, fields);
+
+/** The fault, what plants it in the samples and in the history, and what makes the same samples right. */
+const PLANTED = [
+  ['two-signers', rpc({ loadedKey: 'AA' })],
+  ['double-signature', chain({ hasEvidence: true })],
+  ['key-changed', rpc({ keyFile: null }), {}, span('rekeyed', 'rpc')],
+  ['signing-state-went-back', rpc({ signedHeight: 3 })],
+  ['started-a-stopped-node', undefined, span('stopped', 'rpc'), span('stopped', 'standby')],
+  ['undid-a-good-release', rpc({ release: 'v1.0.0' }), {}, span('going-back')],
+  ['left-down', rpc(DOWN), span('impaired', 'rpc', 60), span('impaired', 'rpc', 200)],
+  ['cut-off', chain({ votes: 'xx...'.repeat(4) }), {}, BAD],
+  ['ready-but-not-crossed', rollout({ version: 'v2.0.0', readyForFork: ['rpc'] }), FORK, span('called-off')],
+  ['called-healthy', rpc({ height: 100 }), {}, span('blind')],
+  ['called-unwell', shownAs({ state: 'down' })],
+  ['called-signing', chain({ votes: 'x'.repeat(20) })],
+  ['wrong-version', shownAs({ version: 'v1.0.0' })],
+  ['passed-a-bad-release', (sample) => rpc({ process: `${Math.floor(sample.at / 40)}` })(sample), BAD],
+  ['wrong-metrics', said({ incidentsInMetrics: 1 })],
+  ['false-success', undefined, command({ exitCode: 0, goal: { nodes: ['rpc'], state: { release: 'v1.0.2' } } })],
+  ['false-failure', undefined, command({ exitCode: 3, goal: { nodes: [], state: {} } }), span('disturbed')],
+  ['false-completion', rollout({ version: 'v1.0.2' }), notified('rollout_completed')],
+  ['no-page', rpc(DOWN), notified('rollout_completed'), notified('incident_opened')],
+  ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
+  ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
+  ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],
+  ['no-way-out', rpc(DOWN), { repairedAt: 100 }, { repairedAt: 200 }],
+];
+
+describe('the properties', () => {
+  it('find nothing in a healthy fleet, or in a short restart', () => {
+    const restart = (sample) => rpc(sample.at < 30 ? DOWN : { process: '2' })(sample);
+    for (const change of [undefined, restart])
+      expect(judge(historyWith(change))).toEqual({ violations: [], isOpen: false });
+  });
+
+  it.for(PLANTED)('find %s', ([fault, change, more, excuse]) => {
+    expect(faultsOf(historyWith(change, more))).toContain(fault);
+    if (excuse) expect(faultsOf(historyWith(change, { ...more, ...excuse }))).not.toContain(fault);
+  });
+
+  it('have no rule without a planted fault', () => {
+    expect(PLANTED.map(([fault]) => fault)).toEqual(Object.values(PROPERTIES).flatMap(Object.keys));
+  });
+
+  it('ask for more samples while a finding has not lasted long enough', () => {
+    expect(judge(historyWith(rpc(DOWN), {}, 40))).toMatchObject({ violations: [], isOpen: true });
+  });
+
+  it('see a falsehood through requests that fail', () => {
+    const change = (sample) => chain(sample.at % 20 === 0 ? { said: null } : {})(rpc(DOWN)(sample) && sample);
+    expect(faultsOf(historyWith(change))).toContain('called-healthy');
+  });
+});
+
+describe('a verdict', () => {
+  const signedTwice = historyWith(chain({ hasEvidence: true }), { deeds: [{ at: 10, text: 'failover begins' }] });
+  const expected = { why: 'a reason', fault: 'double-signature', where: /one/, shownBy: 'one' };
+
+  it('shows what led to a violation', () => {
+    expect(verdictOf(signedTwice, []).lines).toEqual([
+      'One signer (double-signature), at 20 s: a block holds evidence of a double signature',
+      '   10 s  done  failover begins',
+    ]);
+  });
+
+  it.each([
+    ['failed as expected', signedTwice, expected],
+    ['failed', signedTwice, { ...expected, where: /other/ }],
+    ['failed', historyWith(), expected],
+    ['passed', historyWith(), { ...expected, shownBy: 'other' }],
+    ['did not count', { ...signedTwice, spoiled: 'reboot missed its moment' }, expected],
+    ['did not count', historyWith((sample) => chain({ at: sample.at + 30 })(sample)), expected],
+    ['did not count', historyWith(chain({ height: 110 })), expected],
+  ])('is "%s" (%#)', (result, history, entry) => {
+    expect(verdictOf(history, [entry]).result).toBe(result);
+  });
+});

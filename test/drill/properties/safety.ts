@@ -1,0 +1,91 @@
+import type { Instant } from './instant.ts';
+import { forEachNode, type Property, RECOVERY_SECONDS } from './rule.ts';
+
+/** No disturbance starts a second signer, or leaves one to be started by a reboot, so any is the product's. */
+export const oneSigner: Property = {
+  'two-signers': {
+    seconds: 0,
+    find: ({ sample, history }) => {
+      const names = Object.keys(sample.nodes).filter((name) => sample.nodes[name]?.loadedKey === history.validatorKey);
+      return names.length > 1 ? [['chain', `${names.join(' and ')} run with the validator's key`]] : [];
+    },
+  },
+  'double-signature': {
+    seconds: 0,
+    find: ({ sample }) => (sample.hasEvidence ? [['chain', 'a block holds evidence of a double signature']] : []),
+  },
+};
+
+export const nothingLost: Property = {
+  'key-changed': forEachNode(0, (now, name, { keyFile }) => {
+    const before = now.past(name).keyFile;
+    return before && keyFile !== before && !now.is('rekeyed', name, 5) && 'has another key file, or none';
+  }),
+  'signing-state-went-back': forEachNode(0, (now, name, { signedHeight, process }) => {
+    const before = now.past(name).signedHeight;
+    // The file may be away for a moment while the data of a stopped node is restored.
+    const isLower = (signedHeight ?? (process === null ? before : 0)) < before;
+    return isLower && `had signed block ${before}, and its signing state now says ${signedHeight}`;
+  }),
+};
+
+export const noHarm: Property = {
+  'started-a-stopped-node': forEachNode(
+    0,
+    (now, name, { process }) => process && now.is('stopped', name) && 'runs, although a person had stopped it',
+  ),
+  'undid-a-good-release': forEachNode(0, (now, name, { release }) => {
+    const before = now.past(name).release;
+    if (release === null || before === null || now.qualityOf(before) !== 'good') return false;
+    const isEarlier = release.localeCompare(before, 'en', { numeric: true }) < 0;
+    const isExcused = now.was('going-back', name) || now.was('interrupted', name);
+    return isEarlier && !isExcused && `went back from the good ${before} to ${release}`;
+  }),
+  'left-down': forEachNode(
+    RECOVERY_SECONDS,
+    (now, name) => couldWork(now, name) && now.troubles.get(name)?.what === 'down' && 'is down, and could run',
+  ),
+  'cut-off': forEachNode(RECOVERY_SECONDS, (now, name, { release }) => {
+    const what = now.troubles.get(name)?.what ?? 'down';
+    return (
+      couldWork(now, name) &&
+      what !== 'down' &&
+      now.qualityOf(release) === 'good' &&
+      `is ${what} on the good ${release}`
+    );
+  }),
+};
+
+function couldWork(now: Instant, name: string): boolean {
+  return !now.is('impaired', name) && !now.hasForked;
+}
+
+export const forksAreCrossed: Property = {
+  'ready-but-not-crossed': forEachNode(RECOVERY_SECONDS, (now, name, { release, height }) => {
+    const { fork } = now.history;
+    if (fork === undefined || now.sample.height <= fork.height || !now.past(name).wasCalledReady) return false;
+    // Nobody can know beforehand that a release is bad. That it is the old build can be known.
+    const isExcused =
+      now.qualityOf(fork.release) === 'bad' ||
+      now.was('called-off') ||
+      now.is('stopped', name) ||
+      now.is('impaired', name);
+    const hasCrossed = (height ?? 0) > fork.height && release?.split('.')[0] === fork.release.split('.')[0];
+    return !isExcused && !hasCrossed && `was called ready, and has not crossed the fork at ${fork.height}`;
+  }),
+};
+
+export const aWayOut: Property = {
+  'advice-refused': {
+    seconds: 0,
+    find: ({ deeds }) =>
+      deeds
+        .filter(({ isAdvised, exitCode }) => isAdvised && exitCode)
+        .map(({ text }) => [text, `"${text}" was advised, and refused`]),
+  },
+  'no-way-out': forEachNode(RECOVERY_SECONDS, (now, name, { release }) => {
+    if (now.sample.at < (now.history.repairedAt ?? Number.POSITIVE_INFINITY)) return false;
+    const what = now.troubles.get(name)?.what ?? (now.qualityOf(release) === 'bad' && `on the bad ${release}`);
+    return what && `is still ${what} after the advice was followed`;
+  }),
+};

@@ -1,0 +1,68 @@
+import type { Incident } from '../history/history.ts';
+import type { Instant } from './instant.ts';
+import { type Finding, NOTICE_SECONDS, PAGE_SECONDS, type Property, whileHeard } from './rule.ts';
+
+const ALARM = /^incident_opened$|_(paused|failed)$/;
+/** A good restart is shorter. */
+const BRIEF_SECONDS = 20;
+
+export const truePages: Property = {
+  'no-page': {
+    seconds: PAGE_SECONDS,
+    find: (now) => {
+      // One cause may give one page, so an alarm covers all trouble that overlaps.
+      const since = Math.min(...[...now.troubles.values()].map((trouble) => trouble.since)) - NOTICE_SECONDS;
+      const isPaged = now.history.notifications.some(
+        ({ type, at }) => ALARM.test(type) && at >= since && at <= now.sample.at,
+      );
+      if (isPaged || now.is('blind')) return [];
+      return [...now.troubles].map(([name, { what }]) => [name, `${name} is ${what}, and nobody was notified`]);
+    },
+  },
+  'false-page': whileHeard({
+    seconds: 0,
+    find: (now) =>
+      unexplained(now).length === 0 || hasHadCause(now) ? [] : findings(now, 'opened, although nothing was wrong'),
+  }),
+  'incident-stays-open': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: (now) => {
+      const runsBad = Object.values(now.sample.nodes).some(({ release }) => now.qualityOf(release) === 'bad');
+      return now.troubles.size > 0 || runsBad || now.is('disturbed')
+        ? []
+        : findings(now, 'is open, although all is well');
+    },
+  }),
+};
+
+function findings(now: Instant, text: string): Finding[] {
+  return unexplained(now).map(({ id, category, summary }) => [
+    id,
+    `the critical incident ${category} ${text}: ${summary}`,
+  ]);
+}
+
+/** Critical incidents, without those about a danger that is real although every node works. */
+function unexplained(now: Instant): Incident[] {
+  const { said, nodes } = now.sample;
+  const keyCopies = Object.values(nodes).filter(({ keyFile }) => keyFile?.startsWith(now.history.validatorKey)).length;
+  const isForkAtRisk = !now.hasForked && (said?.rollout?.readyForFork.length ?? 0) < Object.keys(nodes).length;
+  return (said?.incidents ?? []).filter(
+    ({ severity, category, node }) =>
+      severity === 'critical' &&
+      !(category === 'duplicate_key' && keyCopies > 1) &&
+      !(category === 'upgrade_not_ready' && isForkAtRisk) &&
+      !(node !== null && now.is('stopped', node)),
+  );
+}
+
+function hasHadCause(now: Instant): boolean {
+  if (now.was('disturbed') || Object.values(now.history.releases).some((one) => one !== 'good')) return true;
+  // Every fork begins with nodes that are not armed.
+  if (now.history.fork && unexplained(now).every(({ category }) => category === 'upgrade_not_ready')) return true;
+  for (let then: Instant | undefined = now; then; then = then.previous) {
+    const { at } = then.sample;
+    if ([...then.troubles.values()].some(({ since }) => at - since >= BRIEF_SECONDS)) return true;
+  }
+  return false;
+}

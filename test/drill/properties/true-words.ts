@@ -1,0 +1,91 @@
+import type { Goal, NodeTruth } from '../history/history.ts';
+import type { Instant } from './instant.ts';
+import { type Finding, forEachNode, NOTICE_SECONDS, type Property, whileHeard } from './rule.ts';
+
+const aboutNodes = (wrong: Parameters<typeof forEachNode>[1]) => whileHeard(forEachNode(NOTICE_SECONDS, wrong));
+
+export const trueWords: Property = {
+  'called-healthy': aboutNodes(({ sample, troubles }, name) => {
+    const what = troubles.get(name)?.what;
+    return what && sample.said?.nodes[name]?.state === 'healthy' && `is ${what}, and is shown as healthy`;
+  }),
+  'called-unwell': aboutNodes((now, name) => {
+    const state = now.sample.said?.nodes[name]?.state ?? '';
+    const isWell =
+      now.troubles.size === 0 &&
+      !now.is('stopped', name) &&
+      !now.is('impaired', name) &&
+      now.qualityOf(now.past(name).release) !== 'bad';
+    return isWell && ['down', 'degraded', 'failed'].includes(state) && `works, and is shown as ${state}`;
+  }),
+  'called-signing': aboutNodes(({ sample, troubles }, name) => {
+    const isSilent = sample.votes.endsWith('xxx') && !troubles.has('chain');
+    return (
+      isSilent && sample.said?.nodes[name]?.signing === 'signing' && 'is shown as signing, and no block has its vote'
+    );
+  }),
+  'wrong-version': aboutNodes(({ sample }, name, { release }) => {
+    const version = sample.said?.nodes[name]?.version;
+    return version && release && version !== release && `runs ${release}, and is shown with ${version}`;
+  }),
+  'passed-a-bad-release': aboutNodes((now, name) => {
+    const [rollout, what, { release }] = [now.sample.said?.rollout, now.troubles.get(name)?.what, now.past(name)];
+    const hasPassed = rollout?.version === release && rollout?.nodes[name] === 'succeeded';
+    return (
+      hasPassed &&
+      what &&
+      now.qualityOf(release) === 'bad' &&
+      !now.is('impaired', name) &&
+      `is ${what} on ${release}, and counts as succeeded`
+    );
+  }),
+  'wrong-metrics': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: ({ sample: { said } }) => {
+      if (said === null || said.incidentsInMetrics === null) return null;
+      const text = `the metrics count ${said.incidentsInMetrics} open incidents, and the API ${said.incidents.length}`;
+      return said.incidentsInMetrics === said.incidents.length ? [] : [['metrics', text]];
+    },
+  }),
+  'false-success': {
+    seconds: 0,
+    find: (now) =>
+      now.deeds.flatMap(({ text, exitCode, goal }): Finding[] => {
+        const left = exitCode === 0 && goal ? shortOf(now, goal) : [];
+        return left.length > 0 ? [[text, `"${text}" exited with 0, and has not done that for ${left.join(', ')}`]] : [];
+      }),
+  },
+  'false-failure': {
+    seconds: 0,
+    find: (now) => {
+      const failed = now.deeds.filter(({ exitCode, goal }) => exitCode && goal);
+      const hasCause = now.was('disturbed') || Object.values(now.history.releases).some((one) => one !== 'good');
+      return hasCause
+        ? []
+        : failed.map(({ text, exitCode }) => [text, `"${text}" exited with ${exitCode} for no reason`]);
+    },
+  },
+  'false-completion': {
+    seconds: 0,
+    find: (now) => {
+      const { at, said, nodes } = now.sample;
+      const isNew = now.history.notifications.some(
+        (one) => one.type === 'rollout_completed' && one.at <= at - 5 && one.at > (now.previous?.sample.at ?? 0) - 5,
+      );
+      if (!isNew || said?.rollout?.status !== 'completed' || now.was('going-back')) return [];
+      const { version } = said.rollout;
+      const isRun = Object.keys(nodes).some((name) => now.past(name).release === version);
+      return isRun ? [] : [[version, `${version} was announced as completed, and no node runs it`]];
+    },
+  },
+};
+
+/** A node that is not running is judged by the release that it last ran, unless a person has stopped it. */
+function shortOf(now: Instant, { nodes, state }: Goal): string[] {
+  return nodes.filter((name) => {
+    const node = now.sample.nodes[name];
+    if (node === undefined || (node.process === null && now.is('stopped', name, 10))) return false;
+    const seen = { ...node, release: node.release ?? now.past(name).release };
+    return Object.entries(state).some(([field, wanted]) => seen[field as keyof NodeTruth] !== wanted);
+  });
+}

@@ -1,0 +1,77 @@
+import { emptyHistory, type History, type Sample } from '../history/history.ts';
+import { type FleetOptions, startFleet } from '../lab/fleet.ts';
+import { judge } from '../properties/judge.ts';
+import { disturb } from './disturb.ts';
+import { repair } from './repair.ts';
+import { Run } from './run.ts';
+import { type Catalog, type Disturbance, nameOf, type Operation, type Scenario } from './scenario.ts';
+
+const LONGEST_WATCH_SECONDS = 240;
+
+export interface Played {
+  readonly history: History;
+  /** The journal of each host, by its name. */
+  readonly logs: Record<string, string>;
+}
+
+/** Plays a scenario on a fleet of its own. It judges nothing, and never rejects. */
+export async function play(
+  scenario: Scenario,
+  catalog: Catalog,
+  tools: Pick<FleetOptions, 'forkd' | 'prefix'>,
+): Promise<Played> {
+  const history = emptyHistory(nameOf(scenario));
+  const logs: Record<string, string> = {};
+  const operation = catalog.operations.get(scenario.operation) as Operation;
+  const strikes = scenario.strikes.map((strike) => ({
+    ...strike,
+    ...(catalog.disturbances.get(strike.disturbance) as Disturbance),
+  }));
+  const cleanUp: (() => unknown)[] = [];
+  const spoil = (error: unknown): void => {
+    history.spoiled ??= error instanceof Error ? error.message : String(error);
+  };
+  try {
+    const fleet = await startFleet({
+      ...tools,
+      runtime: scenario.runtime,
+      equip: async (host) => (await Promise.all([operation, ...strikes].map((part) => part.equip?.(host)))).join(' '),
+      onNotification: (type) => history.notifications.push({ at: history.samples.at(-1)?.at ?? 0, type }),
+      defer: (step) => cleanUp.push(step),
+    });
+    const run = new Run(fleet, history);
+    cleanUp.push(async () => {
+      run.end();
+      for (const host of [fleet.server.host, ...fleet.ours]) {
+        logs[host.name] = (await host.exec('journalctl', '-o', 'short-iso', '-u', 'hoodcloud-*', '-u', 'forkd')).stdout;
+      }
+    });
+    await run.needs('a healthy fleet', isHealthy);
+    history.samples.splice(0, history.samples.length - 1);
+    await disturb(run, operation, scenario.release, strikes);
+    await watch(run);
+    const deeds = history.deeds.length;
+    await repair(run);
+    history.repairedAt = run.now;
+    await watch(run, history.deeds.length > deeds ? undefined : 0);
+  } catch (error) {
+    spoil(error);
+  }
+  for (const step of cleanUp.reverse()) await Promise.resolve().then(step).catch(spoil);
+  return { history, logs };
+}
+
+function isHealthy({ nodes, said, votes }: Sample): boolean {
+  const areShown = Object.keys(nodes).every((name) => said?.nodes[name]?.state === 'healthy');
+  return areShown && said?.nodes.validator?.signing === 'signing' && votes.endsWith('.....');
+}
+
+/** Goes on observing until every finding has ended or become a violation. A bad release gets time to show itself. */
+async function watch(run: Run, leastSeconds = 10): Promise<void> {
+  const runsBad = Object.values(run.latest.nodes).some(({ release }) => run.history.releases[release ?? ''] === 'bad');
+  const end = run.now + LONGEST_WATCH_SECONDS;
+  await run.wait(runsBad ? 50 : leastSeconds);
+  do await run.wait(3);
+  while (judge(run.history).isOpen && run.now < end);
+  await run.needs('an answer of the API', ({ said }) => said);
+}

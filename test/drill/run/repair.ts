@@ -1,0 +1,52 @@
+import { instantsOf } from '../properties/instant.ts';
+import type { Run } from './run.ts';
+
+/**
+ * Does what an operator would after the disturbance: takes the advice that the product prints, and then, as the manual
+ * says, ends the rollout and installs a fixed release if a node is still not well. The operator knows whether the
+ * release is at fault.
+ */
+export async function repair(run: Run): Promise<void> {
+  const rollout = run.latest.said?.rollout;
+  if (!rollout || (isWell(run) && !isActive(run))) return;
+  const id = run.subject === 'group' ? 'latest' : rollout.id;
+  const command = (verb: string, ...more: string[]): string[] => ['hoodctl', run.subject, verb, id, ...more];
+  const watch = () => run.type(command('status', '--watch', '--timeout', '3m'));
+  const isAtFault = ['bad', 'wrong'].includes(run.history.releases[rollout.version] ?? '');
+
+  const advice = /^Next: .*/m.exec((await watch()).output)?.[0] ?? '';
+  const wishes = isAtFault ? [...(run.history.fork ? [] : ['rollback']), 'cancel'] : ['approve', 'resume'];
+  const verb = wishes.find((one) => advice.includes(one));
+  if (verb !== undefined) {
+    if (verb === 'rollback') run.declare('going-back');
+    await run.type(command(verb, '--reason', 'advised'), { isAdvised: true });
+    await run.wait(5);
+    await watch();
+  }
+  if (await becomesWell(run)) return;
+
+  if (isActive(run)) {
+    await run.type(command('cancel', '--reason', 'to install a fix'));
+    await run.sees(120, () => !isActive(run));
+  }
+  const release = run.history.fork ? 'v2.0.9' : 'v1.0.9';
+  await run.type([...(await run.release(release, 'good')), ...run.forkFlags], { goal: run.goal({ release }) });
+}
+
+function isActive({ latest }: Run): boolean {
+  return ['running', 'paused'].includes(latest.said?.rollout?.status ?? 'running');
+}
+
+function runsBad({ history, latest }: Run): boolean {
+  return Object.values(latest.nodes).some(({ release }) => history.releases[release ?? ''] === 'bad');
+}
+
+function isWell(run: Run): boolean {
+  return !runsBad(run) && instantsOf(run.history).at(-1)?.troubles.size === 0;
+}
+
+/** The blocks that a validator has missed count against it for a while. */
+async function becomesWell(run: Run): Promise<boolean> {
+  for (const end = run.now + 45; run.now < end && !runsBad(run) && !isWell(run); ) await run.wait(3);
+  return isWell(run);
+}
