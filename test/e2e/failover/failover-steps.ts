@@ -181,8 +181,12 @@ export async function expectEarlyCopyIsNotLoaded(pair: StandbyPair): Promise<voi
   if (status === 'paused') await plane.hoodctl.does('rollout', 'cancel', patch.id, '--reason', 'a test');
 
   const isBanned = async () => (await agent('status')).includes('has loaded the same validator key');
+  await b.host.must('systemctl', 'stop', AGENT_ON_HOST.unit);
   await agent('stop-node', 'forkd');
-  await expect(agent('start-node', 'forkd')).rejects.toThrow('two signers');
+  await expect(agent('start-node', 'forkd')).rejects.toThrow('has not confirmed');
+  await b.host.must('systemctl', 'start', AGENT_ON_HOST.unit);
+  await until('the ban', isBanned);
+  await expect(agent('start-node', 'forkd')).rejects.toThrow('has loaded the same');
   expect(await blocksWithEvidence(pair)).toEqual([]);
   await b.host.writeFile(keyFile, ownKey, 0o600);
   await until('the end of the ban', async () => !(await isBanned()));

@@ -8,7 +8,7 @@ import { startService } from '../lifecycle/start-service.ts';
 import { type Stop, stopService } from '../lifecycle/stop-service.ts';
 import { needsDrain, whileDrained } from '../readiness/drain-from-command.ts';
 import { ProcessAdapter } from '../runtime/process/process-adapter.ts';
-import { loadCredential } from '../state/agent-credential.ts';
+import { loadCredential, needsKeyCheck } from '../state/agent-credential.ts';
 import { NodeMove } from '../state/node-move.ts';
 import { AttemptStore } from '../upgrade/record/attempt-store.ts';
 import { serviceOf } from '../upgrade/record/service-of.ts';
@@ -20,7 +20,7 @@ const LATE_START_MS = 2_000;
 /**
  * Starts a component at an operator's request, which calls off a move that has not finished.
  * @param force the operator knows that no other node signs with its key
- * @throws AgentError `upgrade_open` | `node_moving` | `duplicate_key`
+ * @throws AgentError `upgrade_open` | `node_moving` | `duplicate_key` | `key_replaced`
  */
 export async function nodeStart(
   config: AgentConfig,
@@ -48,6 +48,7 @@ export async function nodeStart(
   await startService(service, {
     purpose: 'by_hand',
     force,
+    needsKeyCheck: await needsKeyCheck(config.state_dir),
     wanted: null,
     budgets,
     before,

@@ -15,7 +15,7 @@ import { residentBytes } from '../host/process-table.ts';
 import type { KeyWatch } from '../lifecycle/managed-service.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
-import type { RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
+import { isMeantToRun, type RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
 import type { SigningWatch } from '../signing/watch/signing-watch.ts';
 import { checksumsOf } from '../upgrade/record/attempt-result.ts';
 
@@ -115,6 +115,7 @@ export async function reportOn(
     configChecksums,
     checkpoints,
     crashed: status.crashed ?? false,
+    stopped: status.state === 'stopped' && !isMeantToRun(status) && !status.exited,
     otherInstances: [...(status.otherInstances ?? [])],
     runtimeHealth: status.healthCheck ? RUNTIME_HEALTHS[status.healthCheck.status] : RuntimeHealth.UNSPECIFIED,
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),

@@ -24,9 +24,9 @@ export class ServiceWatch {
   }
 
   /** @param rules absent from a control plane before 0.4.0, which would never lift a ban */
-  onRules({ validator, bans }: StartRules = { validator: false, bans: [] }): void {
+  onRules({ validator, bans, checkedKeys = [] }: StartRules = { validator: false, bans: [] }): void {
     const plain = bans.map(({ binaryName, holder, holderRuns }) => ({ binaryName, holder, holderRuns }));
-    this.#inOrder(() => rulesFile(this.#stateDir).write({ validator, bans: plain })).then(
+    this.#inOrder(() => rulesFile(this.#stateDir).write({ validator, bans: plain, checkedKeys })).then(
       () => this.#heard.abort(),
       (err: unknown) => this.#log.error({ err }, 'the start rules could not be stored'),
     );

@@ -12,13 +12,15 @@ import { type Start, type StartBudgets, startFailed, watchNode } from './watch-n
 export const FIRST_CONTACT_MS = 30_000;
 /** Longer than a reboot. After that, somebody may have failed over. */
 const LONG_DOWN_MS = 300_000;
-/** Two heartbeats, and the time in which the control plane sends a ban. */
-const KEY_REPORT_MS = 12_000;
+/** Enough for the heartbeats of both hosts of a failover, and for the answer of the control plane. */
+const KEY_CHECK_MS = 20_000;
 
 export interface StartRequest extends Pick<Start, 'budgets' | 'before' | 'onProgress'> {
   readonly purpose: Purpose;
   /** For a start by hand: the operator knows better than the ban. */
   readonly force?: boolean;
+  /** For a start by hand: a new key that the control plane has not checked is refused, instead of a warning. */
+  readonly needsKeyCheck?: boolean;
   readonly doubleSignCheck?: DoubleSignCheck | undefined;
   /** The checksum that must run; null accepts any. */
   readonly wanted: string | null;
@@ -102,8 +104,9 @@ async function awaitRules(service: ManagedService): Promise<void> {
 }
 
 /** A person's start ends every reason to stay down, except that the key's holder is not known to be stopped. */
-async function takeOver(service: ManagedService, { purpose, force, onProgress }: StartRequest): Promise<void> {
-  if (!force && (await service.hasNewKey())) await awaitBan(service, onProgress);
+async function takeOver(service: ManagedService, request: StartRequest): Promise<void> {
+  const { purpose, force } = request;
+  if (!force) await awaitKeyCheck(service, request);
   const { ban } = service;
   if (ban !== null && applies('duplicate_key', purpose) && !force) {
     const why = whyDown({ state: 'duplicate_key', detail: ban.holder });
@@ -117,10 +120,22 @@ async function takeOver(service: ManagedService, { purpose, force, onProgress }:
   await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now() });
 }
 
-/** A key that was copied a moment ago has no ban yet, even if it is in use. */
-async function awaitBan(service: ManagedService, onProgress: Start['onProgress']): Promise<void> {
-  const { now } = service.parts;
-  const endMs = now() + KEY_REPORT_MS;
-  onProgress(0, `The validator key has changed. Waiting up to ${KEY_REPORT_MS / 1000} s to hear whether it is in use.`);
-  while (service.ban === null && now() < endMs) await sleep(100);
+/** A key that was copied a moment ago has no ban yet, even if it is in use. So the lack of one proves nothing. */
+async function awaitKeyCheck(service: ManagedService, { onProgress, needsKeyCheck }: StartRequest): Promise<void> {
+  const { now, keys, rules, runtime } = service.parts;
+  const key = await keys?.newKey();
+  if (!key || (await runtime.status()).state === 'running') return;
+  const isChecked = (): boolean => rules.read()?.checkedKeys?.includes(key) === true;
+  const endMs = now() + KEY_CHECK_MS;
+  onProgress(0, 'The validator key has changed. Waiting for the control plane to confirm that no other node uses it.');
+  // A ban may be about to end, if the other node was stopped just now.
+  while (!(isChecked() && service.ban === null) && now() < endMs) await sleep(100);
+  if (isChecked() || service.ban !== null) return;
+  const doubt =
+    'the control plane has not confirmed that its new validator key is unused, and two signers get it slashed';
+  if (!needsKeyCheck) return onProgress(0, `Warning: ${runtime.serviceName()} is started, but ${doubt}.`);
+  throw new AgentError(
+    'key_replaced',
+    `${runtime.serviceName()} was not started, because ${doubt}. \`hoodcloud-agent status\` shows whether the agent runs and is connected. If you know that the key's other node is stopped, add --force`,
+  );
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { AgentError, nullOn } from '../errors/agent-error.ts';
 import { removeDurably, replaceFile } from '../host/atomic-file.ts';
 import { readTextIfThere } from '../host/read-if-there.ts';
-import { parseJson, writeStateJson } from '../host/record-file.ts';
+import { parseJson, readJsonIfIntact, writeStateJson } from '../host/record-file.ts';
 
 const FORMER_NODE = 'former-node';
 
@@ -31,7 +31,13 @@ export async function loadCredential(stateDir: string): Promise<AgentCredential 
 
 /** Writes the credential durably, readable only by the agent. The join token cannot be used a second time. */
 export async function storeCredential(stateDir: string, credential: AgentCredential): Promise<void> {
-  await writeStateJson(pathIn(stateDir), credential);
+  const isNew = (await readTextIfThere(pathIn(stateDir))) === null;
+  await writeStateJson(pathIn(stateDir), { ...credential, needsKeyCheck: isNew || (await needsKeyCheck(stateDir)) });
+}
+
+/** False for a node that joined before 0.4.0, whose failover script may count on `start-node` without the control plane. */
+export async function needsKeyCheck(stateDir: string): Promise<boolean> {
+  return (await readJsonIfIntact<{ needsKeyCheck?: boolean }>(pathIn(stateDir)))?.needsKeyCheck === true;
 }
 
 /** The newest secret of the node that the agent started as. Becoming another node takes a restart. */

@@ -251,18 +251,34 @@ describe('a node that was given another key after its start', () => {
     expect(agent.starts()).toBe(0);
   });
 
+  const BAN = { binaryName: 'node', holder: 'other', holderRuns: true };
   it.each([
-    [true, 'duplicate_key'],
-    [false, 'running'],
-  ])('waits at a start by hand until the control plane has seen the key (in use: %s)', async (isInUse, expected) => {
-    const { agent, stop, copyKey, ban } = await standby();
-    stop();
-    copyKey();
-    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
-    const onProgress = () => (isInUse ? ban() : Object.assign(agent, { clockAheadMs: 60_000 }));
-    const start = startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, onProgress });
-    expect(await start.catch(({ code }) => code)).toBe(expected);
-  });
+    ['in use', { checkedKeys: ['AA'], bans: [BAN] }, true, 'duplicate_key', 1],
+    ['free', { checkedKeys: ['AA'] }, true, 'running', 1],
+    ['not checked', { checkedKeys: ['BB'] }, true, 'key_replaced', 1],
+    ['not checked, on a host of an earlier release', {}, false, 'running', 2],
+  ])(
+    'is started by hand only on the word of the control plane: %s',
+    async (_, rules, needsKeyCheck, expected, notes) => {
+      const { agent, stop, copyKey } = await standby();
+      stop();
+      copyKey();
+      const said = [];
+      const onProgress = (_, note) => {
+        if (said.push(note) === 1) void rulesFile(agent.stateDir).write({ validator: true, bans: [], ...rules });
+        agent.clockAheadMs = 60_000;
+      };
+      const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+      const start = startService(agent.service(), {
+        purpose: 'by_hand',
+        wanted: null,
+        budgets,
+        onProgress,
+        needsKeyCheck,
+      });
+      expect([await start.catch(({ code }) => code), said.length]).toEqual([expected, notes]);
+    },
+  );
 
   it('runs its old release again if the upgrade itself has pointed it to the key', async () => {
     const { agent, host } = await standby();

@@ -36,8 +36,8 @@ async function failover(keys: string[]) {
       agent.heartbeat(component);
       await eventually(async () => expect(await stored()).toHaveLength(length + 1));
     };
-    const bans = () => agent.heard.findLast(({ message }) => message.case === 'startRules')?.message.value.bans;
-    return { ...node, report, bans };
+    const rules = () => agent.heard.findLast(({ message }) => message.case === 'startRules')?.message.value;
+    return { ...node, report, rules, bans: () => rules()?.bans };
   };
   const [old, standby] = [await join('old'), await join('standby')];
   await old.report(signing(keys));
@@ -67,6 +67,15 @@ it('bans a stopped node that was given the key, although it has run more recentl
   const atRest = { unit: 'block', localKeys: { ids: ['AA'] } };
   await old.report(componentReport({ active: false, mainPid: 0, runningChecksum: '', signing: atRest }));
   expect(startBansOf(await loadSharedKeys(fixture.db)).get(old.nodeId)).toMatchObject([{ ...ban, holderRuns: false }]);
+});
+
+it('tells a stopped node that its key was checked, also if no other node has it, until it runs', async () => {
+  const { old } = await failover([]);
+  const atRest = { unit: 'block', localKeys: { ids: ['CC'] } };
+  await old.report(componentReport({ active: false, mainPid: 0, runningChecksum: '', signing: atRest }));
+  await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: ['CC'], bans: [] }));
+  await old.report(signing(['CC']));
+  await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: [] }));
 });
 
 it('welcomes a returning host with its ban', async () => {

@@ -50,3 +50,20 @@ it.each([
     signing: { keys, mustSign: true },
   });
 });
+
+it.each([
+  ['has taken over, if it did so before the swap', OLD, keys],
+  ['has gained a key, if it did so with the new release', NEW, OTHER_KEY.keys],
+])('a standby that signs after its baseline %s', async (_, runningChecksum, expected) => {
+  const node = await fixture.node();
+  await fixture.beats(node, -320, -305, () => ({ judged: { signing: { ...OTHER_KEY, signedAs: null } } }));
+  await fixture.beat(node, { at: -20, component: { runningChecksum }, judged: { signing: SIGNS } });
+  const id = await fixture.validation(node.nodeId);
+  await fixture.resultOf(id, {});
+  await fixture.db
+    .updateTable('agent_commands')
+    .set({ created_at: fixture.at(-300) })
+    .execute();
+  await recordBaselines(fixture.db, new ChainEvaluators(async () => chainHealth(), fixture.services.log));
+  expect((await fixture.validationRow(id)).baseline.signing.keys).toEqual(expected);
+});

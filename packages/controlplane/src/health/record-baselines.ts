@@ -1,6 +1,7 @@
 import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
-import { baselineOf } from '@hoodcloud/domain/health/baseline';
+import { baselineOf, withTakeover } from '@hoodcloud/domain/health/baseline';
 import type { Baseline } from '@hoodcloud/domain/health/health-input';
+import type { Signing } from '@hoodcloud/domain/signing/signing';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { writeBaselines } from '../health-checks/check-results.ts';
@@ -23,6 +24,8 @@ interface Row {
   readonly lastHeight: number | null;
   /** The last turn that it had reported when this attempt started. */
   readonly lastTurn: number | null;
+  /** The last report with keys from the release that this attempt replaced, if that is later than the readings. */
+  readonly lastSigning: Signing | null;
   readonly readings: StoredReading[];
 }
 
@@ -36,14 +39,20 @@ const PAGE = 200;
 export async function recordBaselines(db: Db, evaluators: ChainEvaluators): Promise<void> {
   for (let rows = await withoutBaseline(db); rows.length > 0; rows = await withoutBaseline(db)) {
     const baselines: { id: string; baseline: StoredBaseline }[] = [];
-    for (const { id, chainProfileId, startedEarly, lastHeight, lastTurn, readings } of rows) {
+    for (const { id, chainProfileId, startedEarly, lastHeight, lastTurn, lastSigning, readings } of rows) {
       const before = beforeSwap(readings, startedEarly);
       const baseline = baselineOf(before.map(toReading), maxBlockIntervalMs(await evaluators.of(chainProfileId)));
       const haltHeight = haltedAt(before, lastHeight);
       // Missed turns are counted from here, and those of an earlier attempt are not this one's.
       const isLater = baseline.signing && lastTurn !== null && startedEarly === null;
       const signing = isLater ? { ...baseline.signing, lastTurn } : (baseline.signing ?? null);
-      baselines.push({ id, baseline: { ...baseline, signing, ...(haltHeight !== null && { haltHeight }) } });
+      baselines.push({
+        id,
+        baseline: {
+          ...withTakeover({ ...baseline, signing }, lastSigning),
+          ...(haltHeight !== null && { haltHeight }),
+        },
+      });
     }
     await writeBaselines(db, baselines);
   }
@@ -79,7 +88,14 @@ async function withoutBaseline(db: Db): Promise<Row[]> {
            (select h.judged -> 'signing' -> 'lastTurn' from node_heartbeats h
              where h.node_id = v.node_id and h.received_at > commanded.at and h.received_at <= rn.started_at
                and h.judged -> 'signing' -> 'currentTurn' <> 'null'
-             order by h.received_at desc limit 1) as "lastTurn"
+             order by h.received_at desc limit 1) as "lastTurn",
+           (select h.judged -> 'signing' from node_heartbeats h
+             where h.node_id = v.node_id and h.received_at > commanded.at and h.received_at <= v.since
+               and h.judged -> 'signing' -> 'keys' <> 'null'
+               and exists (select from jsonb_array_elements(h.components) as part
+                            where part.value ->> 'binary_name' = v.binary_name and v.expected_checksum <> ''
+                              and part.value ->> 'running_checksum' not in ('', v.expected_checksum))
+             order by h.received_at desc limit 1) as "lastSigning"
       from (select * from health_validations where status = 'open' and baseline is null limit ${PAGE}) v
       join nodes n on n.id = v.node_id
       join rollouts o on o.id = v.rollout_id

@@ -16,6 +16,7 @@ export interface StoredReading {
     readonly restarts: number;
     readonly running_checksum: string;
     readonly crashed?: boolean;
+    readonly stopped?: boolean;
     readonly activating?: boolean;
     readonly other_instances?: readonly string[];
     readonly runtime_health?: string;
@@ -74,6 +75,7 @@ export function toReading({ received_at, session_id, report, judged }: StoredRea
     referenceHeight: report.reference_height === undefined ? null : Number(report.reference_height),
     referenceError: report.reference_error || null,
     crashed: report.crashed ?? false,
+    stopped: report.stopped ?? false,
     activating: report.activating ?? false,
     runtimeHealth: RUNTIME_HEALTHS[report.runtime_health ?? ''] ?? null,
     startPeriodMs: report.start_period_ms ?? 0,

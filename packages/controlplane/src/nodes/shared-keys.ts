@@ -2,6 +2,7 @@ import { type KeyHolder, type StartBan, startBanOf } from '@hoodcloud/domain/gua
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
+import { IS_VALIDATOR } from './down-validators.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from './liveness.ts';
 
 /** Local keys that several nodes of one chain had when they last ran. Nodes that share a remote signer have none. */
@@ -50,6 +51,21 @@ async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<stri
   const presumed = (row: KeyHolder): KeyHolder =>
     isOutage && !row.isReporting && row.state === 'loaded' ? { ...row, state: 'starting', isReporting: true } : row;
   return new Map(rows.map((row) => [`${row.nodeId} ${row.binaryName}`, presumed(row)]));
+}
+
+export interface KeysAtRest {
+  readonly keys: string[];
+  readonly isValidator: boolean;
+}
+
+/** By node id: the keys of components that are down. Only a single key is ever read from a disk. */
+export async function loadKeysAtRest(db: Db): Promise<Map<string, KeysAtRest>> {
+  const { rows } = await sql<KeysAtRest & { id: string }>`
+    select nodes.id, array_agg(c.local_keys[1] order by c.binary_name) as keys, ${IS_VALIDATOR} as "isValidator"
+      from node_components c join nodes on nodes.id = c.node_id
+     where not c.active and cardinality(c.local_keys) = 1 and nodes.state not in ('terminating', 'terminated')
+     group by nodes.id`.execute(db);
+  return new Map(rows.map(({ id, ...rest }) => [id, rest]));
 }
 
 export interface HolderBan extends StartBan {

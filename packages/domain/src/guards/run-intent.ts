@@ -41,8 +41,11 @@ export function shouldRun({ state }: Pick<RunIntent, 'state'>): boolean {
 }
 
 /** Why the component stays down, as the end of a sentence; null if it should run. */
-export function whyDown({ state, detail = '' }: Pick<RunIntent, 'state' | 'detail'>): string | null {
-  return state === 'run' || state === 'restart' ? null : WHY_DOWN[state](detail);
+export function whyDown({ state, detail = '', wasEnabled, isFenced }: Omit<RunIntent, 'sinceMs'>): string | null {
+  if (state === 'run' || state === 'restart') return null;
+  // Nobody expects a plain stop to outlast a reboot.
+  const mayReturn = wasEnabled && !isFenced && state !== 'stopped' && state !== 'exited';
+  return WHY_DOWN[state](detail) + (mayReturn ? ' (but its service is enabled now, so a reboot may start it)' : '');
 }
 
 export function withState(intent: RunIntent, state: RunState, nowMs: number, detail?: string): RunIntent {

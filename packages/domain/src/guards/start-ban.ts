@@ -10,6 +10,8 @@ export interface StartBan {
 export interface StartRules {
   readonly validator: boolean;
   readonly bans: readonly StartBan[];
+  /** The keys of its stopped components that the bans take into account. */
+  readonly checkedKeys?: readonly string[];
 }
 
 /** A component that had a local key when it last ran. */

@@ -56,6 +56,15 @@ function signingBaseline(reports: readonly Signing[]): SigningBaseline | null {
   };
 }
 
+/**
+ * A standby may have taken over since its baseline, and must then go on signing with the key that it got.
+ * @param latest the last report with keys before the attempt stopped the node
+ */
+export function withTakeover(baseline: Baseline, latest: Signing | null): Baseline {
+  const hasTakenOver = baseline.signing?.standing === 'inactive' && latest?.standing === 'active';
+  return hasTakenOver ? { ...baseline, signing: signingBaseline([latest]) } : baseline;
+}
+
 /** A tie counts as true, because the stricter baseline is the safe one. */
 function majority(values: readonly (boolean | null)[]): boolean | null {
   const known = values.filter((value) => value !== null).slice(-VOTES);

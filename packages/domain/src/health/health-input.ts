@@ -32,6 +32,8 @@ export interface HealthReading {
   readonly activating?: boolean;
   /** The node's process has exited by itself, though a wrapper may live on. */
   readonly crashed?: boolean;
+  /** Somebody has stopped it. */
+  readonly stopped?: boolean;
   /** The result of the runtime's own health check; null or omitted if it has none. */
   readonly runtimeHealth?: 'starting' | 'healthy' | 'unhealthy' | null;
   /** The start period of that check, in milliseconds. */

@@ -21,6 +21,7 @@ import { type HeightProgress, heightProgress } from './height-progress.ts';
 import { passReason } from './pass-reason.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
+import { readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
 
 export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
@@ -37,16 +38,24 @@ export type HealthVerdict =
 const RUNTIME_CHECK_MS = 300_000;
 /** How long a synced validator's signing may stay unknown before a person is asked. */
 const SIGNATURE_MS = 300_000;
+/** How long a node that somebody has stopped is waited for. A failover takes less. */
+const STOPPED_MS = 60_000;
 
 /**
  * Whether an upgraded node is as healthy as it was before (spec "WaitForHealthValidation"). It passes only after one
  * process has lasted a whole health wait, counted from its first response. Unknown is never healthy. A failed upgrade
  * is undone, so symptoms fail it only where `responseTo` allows that.
  */
-export function evaluateHealth(input: HealthInput): HealthVerdict {
-  const readings = input.readings
-    .filter((reading) => reading.receivedAt > input.commandEndedAt)
-    .toSorted((a, b) => a.receivedAt - b.receivedAt);
+export function evaluateHealth(whole: HealthInput): HealthVerdict {
+  const { input, stoppedSince } = sinceStopByHand(whole);
+  if (stoppedSince !== null) {
+    const [reasons, until] = [[reason('stopped_in_check')], stoppedSince + STOPPED_MS];
+    if (input.now < until) return { kind: 'wait', reasons, until };
+    return input.policy.isRollback
+      ? { kind: 'failed', reasons }
+      : { kind: 'stalled', reasons, evidence: 'inconclusive' };
+  }
+  const readings = readingsOfCheck(input);
   const life = currentProcess(readings, input);
   const firstAnswer = life.findIndex((reading) => isAnswered(reading, input));
   const answered = firstAnswer < 0 ? [] : life.slice(firstAnswer);

@@ -214,3 +214,24 @@ describe('the same node', () => {
     expect(said).toMatch(/Signing was not checked\. This component has no probe/);
   });
 });
+
+describe('a standby that has the validator key later in its check', () => {
+  const standby = validator(notDue, { keys: { identity: 'BB', count: 1 }, standing: 'inactive' });
+  const STOPPED = { active: false, mainPid: null, stopped: true };
+
+  test.each([
+    ['a stop', () => STOPPED, { mainPid: 999 }, 'healthy health_passed'],
+    ['a restart between two heartbeats', standby.readingAt, { mainPid: 999 }, 'healthy health_passed'],
+    ['a crash', standby.readingAt, { mainPid: 999, restarts: 1 }, 'failed keys_added'],
+    ['no restart', standby.readingAt, {}, 'failed keys_added'],
+  ])('after %s', (_, first, process, expected) => {
+    const readingAt = (at) => (at < 20 ? first(at) : { ...validator().readingAt(at), ...process });
+    expect(outcome(upgrade({ readingAt }, { before: standby }))).toBe(expected);
+  });
+
+  test('but a stop does not excuse a validator that has lost its key', () => {
+    expect(outcome(upgrade({ readingAt: (at) => (at < 20 ? STOPPED : standby.readingAt(at)) }))).toBe(
+      'failed keys_changed',
+    );
+  });
+});

@@ -32,6 +32,25 @@ test('a node that follows the head without peers has its startup timeout before 
   expect([outcome(checked), checked.stalledAt]).toEqual(['stalled health_regressed', 301]);
 });
 
+describe('a node that a person stops in its check', () => {
+  const STOPPED = { ...EXITED.reading, stopped: true, applicationHealth: 'critical', height: null };
+  const stoppedBetween = (from, to) => (at) => (at < from ? {} : at < to ? STOPPED : { mainPid: 999 });
+
+  test('is not undone, and passes once it runs again', () => {
+    const passes = (from, length) =>
+      check({ after: { readingAt: stoppedBetween(from, from + length) } }).verdict.kind === 'healthy';
+    fc.assert(fc.property(between(0, 50), between(1, 300), passes), RUNS);
+  });
+
+  test('stalls while it stays stopped', () => {
+    expect(outcome(check({ after: { readingAt: stoppedBetween(20, 1e9) } }, 200))).toBe('stalled stopped_in_check');
+  });
+
+  test('is undone if it had crashed before', () => {
+    expect(check({ after: { crashesEvery: 10, readingAt: stoppedBetween(25, 1e9) } }, 200).verdict.kind).toBe('failed');
+  });
+});
+
 test('a probe that is too busy to answer for a few heartbeats is no hang', () => {
   const busy = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null };
   const after = { readingAt: (at) => (at > 50 && at < 70 ? busy : {}) };

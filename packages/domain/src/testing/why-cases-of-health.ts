@@ -24,6 +24,7 @@ function troubledSince(regressedAt: number | null): SnapshotParts {
 /** For tests: what a health check against the node's baseline waits for, and how it ends. */
 export const HEALTH_CASES = {
   node_starting: checking(reason('node_starting', { cause: 'connection refused' })),
+  stopped_in_check: checking(reason('stopped_in_check')),
   startup_timed_out: checking(reason('startup_timed_out', { timeout: '10 min' })),
   probe_failed: checking(reason('probe_failed', { cause: 'the page answered 401' })),
   profile_missing: checking(reason('profile_missing')),

@@ -1,4 +1,4 @@
-import { whyDown } from '@hoodcloud/domain/guards/run-intent';
+import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import { adapterFor, type SharedByAdapters, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../../config/agent-config.ts';
@@ -98,7 +98,13 @@ async function componentStatus(
     (failed: unknown) => ({ status: null, intent: null, error: describeError(failed).message }),
   );
   const { ban } = service;
-  const staysDown = intent && whyDown(ban && intent.isFenced ? { state: 'duplicate_key', detail: ban.holder } : intent);
+  const staysDown =
+    intent &&
+    whyDown(
+      ban && (intent.isFenced || !shouldRun(intent))
+        ? { ...intent, state: 'duplicate_key', detail: ban.holder }
+        : intent,
+    );
   return {
     binary_name: component.binary_name,
     service: adapter.serviceName(),

@@ -1,18 +1,25 @@
 import { create } from '@bufbuild/protobuf';
 import { Operation, type StartRules, StartRulesSchema, type UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Db } from '../../db/database.ts';
-import { type HolderBan, loadSharedKeys, startBansOf } from '../../nodes/shared-keys.ts';
+import {
+  type HolderBan,
+  type KeysAtRest,
+  loadKeysAtRest,
+  loadSharedKeys,
+  startBansOf,
+} from '../../nodes/shared-keys.ts';
 import type { AgentStream } from '../sessions/agent-stream.ts';
 import type { StreamRegistry } from '../sessions/stream-registry.ts';
 
 /** Less than a heartbeat's interval, so that it adds little to the time in which a failover is unknown. */
 export const START_RULES_MS = 2_000;
 
-/** Tells the agents of this gateway which of their components must not be started. One query serves all of them. */
+/** Tells the agents of this gateway which of their components must not be started. One load serves all of them. */
 export class StartRulesRelay {
   readonly #db: Db;
   readonly #streams: StreamRegistry;
   #bans = new Map<string, HolderBan[]>();
+  #atRest = new Map<string, KeysAtRest>();
   #loadedAtMs = Number.NEGATIVE_INFINITY;
   #loading: Promise<void> | null = null;
 
@@ -44,19 +51,27 @@ export class StartRulesRelay {
   }
 
   async #load(): Promise<void> {
-    const before = this.#bans;
-    this.#bans = startBansOf(await loadSharedKeys(this.#db));
+    const [before, wereAtRest] = [this.#bans, this.#atRest];
+    // In this order, the bans cover every key that is called checked.
+    [this.#atRest, this.#bans] = [await loadKeysAtRest(this.#db), startBansOf(await loadSharedKeys(this.#db))];
     this.#loadedAtMs = performance.now();
-    for (const nodeId of new Set([...before.keys(), ...this.#bans.keys()])) {
+    for (const nodeId of new Set([before, this.#bans, wereAtRest, this.#atRest].flatMap((one) => [...one.keys()]))) {
       const stream = this.#streams.ofNode(nodeId);
-      const isUnchanged = before.get(nodeId)?.length === 0 && this.#bans.get(nodeId)?.length === 0;
+      const [bans, then, now] = [this.#bans.get(nodeId), wereAtRest.get(nodeId), this.#atRest.get(nodeId)];
+      const isUnchanged =
+        !bans?.length && before.get(nodeId)?.length === bans?.length && then?.keys.join() === now?.keys.join();
+      const isValidator = before.has(nodeId) || bans !== undefined || (now ?? then)?.isValidator === true;
       if (stream && knowsRules(stream) && !isUnchanged)
-        stream.send({ case: 'startRules', value: this.#rulesOf(nodeId, true) });
+        stream.send({ case: 'startRules', value: this.#rulesOf(nodeId, isValidator) });
     }
   }
 
   #rulesOf(nodeId: string, validator: boolean): StartRules {
-    return create(StartRulesSchema, { validator, bans: this.#bans.get(nodeId) ?? [] });
+    return create(StartRulesSchema, {
+      validator,
+      bans: this.#bans.get(nodeId) ?? [],
+      checkedKeys: this.#atRest.get(nodeId)?.keys ?? [],
+    });
   }
 }
 

@@ -790,6 +790,13 @@ export declare type StartRules = Message<"hoodcloud.agent.v1.StartRules"> & {
    * @generated from field: repeated hoodcloud.agent.v1.StartBan bans = 2;
    */
   bans: StartBan[];
+
+  /**
+   * The keys of its stopped components that the bans take into account.
+   *
+   * @generated from field: repeated string checked_keys = 3;
+   */
+  checkedKeys: string[];
 };
 
 /**
@@ -1395,6 +1402,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: string image = 115;
    */
   image: string;
+
+  /**
+   * Somebody has stopped it, so it has neither crashed nor exited. Agents before 0.4.0 never send it.
+   *
+   * @generated from field: bool stopped = 116;
+   */
+  stopped: boolean;
 };
 
 /**

@@ -1,0 +1,41 @@
+import { newRestarts, restartsSinceStart } from './failed-criteria.ts';
+import type { HealthInput, HealthReading } from './health-input.ts';
+
+/** The readings that count for a check, oldest first. */
+export function readingsOfCheck({ readings, commandEndedAt }: HealthInput): HealthReading[] {
+  return readings
+    .filter(({ receivedAt }) => receivedAt > commandEndedAt)
+    .toSorted((a, b) => a.receivedAt - b.receivedAt);
+}
+
+export interface CheckSinceStop {
+  readonly input: HealthInput;
+  /** Epoch milliseconds; null unless the node is still stopped. */
+  readonly stoppedSince: number | null;
+}
+
+/**
+ * What a person does to a node in its check says nothing about the release. So the check begins again after a stop, and
+ * a node that did not sign may return with another key, as in a failover. Neither holds once the release has crashed.
+ */
+export function sinceStopByHand(input: HealthInput): CheckSinceStop {
+  const readings = readingsOfCheck(input);
+  const hasCrashed = (some: readonly HealthReading[]): boolean =>
+    some.some(({ crashed }) => crashed) || newRestarts(some, input.restartsAtStart) > 0;
+  const untilStop = readings.slice(0, readings.findLastIndex(({ stopped }) => stopped) + 1);
+  const stop = untilStop.at(-1);
+  const isByHand = stop ? !hasCrashed(untilStop) : !hasCrashed(readings) && restartsSinceStart(readings, input) > 0;
+  if (!isByHand) return { input, stoppedSince: null };
+  const { baseline } = input;
+  const began = readings[readings.findLastIndex(({ stopped }) => !stopped) + 1];
+  return {
+    input: {
+      ...input,
+      ...(stop && { commandEndedAt: stop.receivedAt, restartsAtStart: stop.restarts }),
+      ...(baseline?.signing?.standing === 'inactive' && {
+        baseline: { ...baseline, signing: { ...baseline.signing, keys: null } },
+      }),
+    },
+    stoppedSince: began?.receivedAt ?? null,
+  };
+}
