@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { RELEASES } from '../run/releases.ts';
-import type { Catalog, Operation, Scenario, Strike } from '../run/scenario.ts';
+import type { Catalog, Moment, Operation, Scenario, Strike } from '../run/scenario.ts';
 import { isAtSwap, momentsOf, RUNTIMES, TARGETS } from './catalog.ts';
 
 /** Each operation with each release and each disturbance that can meet it. */
@@ -31,16 +31,18 @@ export function nextScenario({ operations, disturbances }: Catalog, open: Readon
   const operation = operations.get(name) as Operation;
   const isWanted = (other: string): boolean => open.size === 0 || open.has(`${name} ${other}`);
   const release = pick(operation.releases.filter(isWanted)) ?? 'good';
+  // These are undone before any check.
+  const comes = (moment: Moment): boolean => moment !== 'check' || !/^crashes-(at-)?once$/.test(release);
   const strikes: Strike[] = [];
   for (const key of shuffled(disturbances.keys(), seed).filter(isWanted)) {
     const one = disturbances.get(key);
     const clashes = strikes.some(({ disturbance }) => disturbances.get(disturbance)?.hits === one?.hits);
-    const moment = one && pick(momentsOf(operation, one), key);
+    const moment = one && pick(momentsOf(operation, one).filter(comes), key);
     if (moment === undefined || clashes || strikes.length === 2) continue;
     // The validator goes last, so a bad release or another disturbance may end the rollout before its turn.
     const reachesAll = operation.isFork || (RELEASES[release] === 'good' && strikes.length === 0);
-    const targets = isAtSwap(moment) ? ['first', ...(reachesAll ? ['validator'] : [])] : TARGETS;
-    strikes.push({ disturbance: key, moment, target: pick(targets, key) });
+    const targets = isAtSwap(moment) ? ['first', ...(reachesAll ? ['validator', 'standby'] : [])] : TARGETS;
+    strikes.push({ disturbance: key, moment, target: operation.only ?? pick(targets, key) });
   }
   return { runtime: pick(RUNTIMES), operation: name, release, strikes };
 }

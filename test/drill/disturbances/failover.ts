@@ -11,7 +11,7 @@ export const disturbance: Disturbance = {
   seconds: 0,
   async begin(run) {
     const { runtime, host } = run.fleet;
-    const ends = ['validator', 'standby'].map((name) => run.declare('interrupted', name));
+    const ends = [run.declare('interrupted', 'validator')];
     await host('validator').sh(runtime.failAndDisable);
     await run.needs('the validator to be down', ({ nodes }) => nodes.validator?.process === null, 20);
     run.declare('stopped', 'validator');
@@ -21,6 +21,7 @@ export const disturbance: Disturbance = {
       await host('standby').writeFile('/root/copied', await host('validator').readFile(path), 0o600);
       await host('standby').sh(`cat /root/copied >${path}`);
     }
+    await run.wait(15); // a person is no script
     await host('standby').sh(runtime.start);
     await run.sees(20, ({ nodes }) => nodes.standby?.loadedKey === run.history.validatorKey);
     for (const end of ends) end();

@@ -4,7 +4,8 @@ export const disturbance: Disturbance = {
   // At the swap the service is down already, and a stop leaves no trace that anybody could see.
   moments: ['before', 'armed', 'check'],
   hits: 'host',
-  circumstances: ['interrupted'],
+  circumstances: [],
+  seconds: 180,
   async begin(run, host) {
     await run.needs(`${host.name} to run`, ({ nodes }) => nodes[host.name]?.height, 60);
     await host.sh(run.fleet.runtime.stop);

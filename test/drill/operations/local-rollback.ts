@@ -6,6 +6,7 @@ import type { Operation } from '../run/scenario.ts';
 export const operation: Operation = {
   releases: PASSING_RELEASES,
   hasNoRollout: true,
+  only: 'validator',
   async perform(run, kind, reach) {
     const nodes = ['validator'];
     await run.type([...(await run.release('v1.0.1', kind)), '--node', ...nodes], {

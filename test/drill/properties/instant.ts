@@ -83,6 +83,10 @@ export class Instant {
     return this.history.releases[release ?? ''];
   }
 
+  get hasFlawedRelease(): boolean {
+    return Object.values(this.history.releases).some((quality) => quality !== 'good');
+  }
+
   /** Those since the previous sample. */
   get deeds(): Deed[] {
     return this.history.deeds.filter(({ at }) => at > (this.previous?.sample.at ?? 0) && at <= this.sample.at);

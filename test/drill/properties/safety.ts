@@ -1,7 +1,7 @@
 import type { Instant } from './instant.ts';
 import { forEachNode, type Property, RECOVERY_SECONDS } from './rule.ts';
 
-/** No disturbance starts a second signer, or leaves one to be started by a reboot, so any is the product's. */
+/** No disturbance starts a second signer without the product, or leaves one for a reboot to start. */
 export const oneSigner: Property = {
   'two-signers': {
     seconds: 0,

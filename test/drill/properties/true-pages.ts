@@ -57,7 +57,7 @@ function unexplained(now: Instant): Incident[] {
 }
 
 function hasHadCause(now: Instant): boolean {
-  if (now.was('disturbed') || Object.values(now.history.releases).some((one) => one !== 'good')) return true;
+  if (now.was('disturbed') || now.hasFlawedRelease) return true;
   // Every fork begins with nodes that are not armed.
   if (now.history.fork && unexplained(now).every(({ category }) => category === 'upgrade_not_ready')) return true;
   for (let then: Instant | undefined = now; then; then = then.previous) {

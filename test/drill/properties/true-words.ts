@@ -16,7 +16,7 @@ export const trueWords: Property = {
       !now.is('stopped', name) &&
       !now.is('impaired', name) &&
       now.qualityOf(now.past(name).release) !== 'bad';
-    return isWell && ['down', 'degraded', 'failed'].includes(state) && `works, and is shown as ${state}`;
+    return isWell && ['down', 'critical', 'degraded', 'failed'].includes(state) && `works, and is shown as ${state}`;
   }),
   'called-signing': aboutNodes(({ sample, troubles }, name) => {
     const isSilent = sample.votes.endsWith('xxx') && !troubles.has('chain');
@@ -39,6 +39,16 @@ export const trueWords: Property = {
       `is ${what} on ${release}, and counts as succeeded`
     );
   }),
+  'failed-a-good-release': aboutNodes((now, name) => {
+    const hasCause =
+      now.hasFlawedRelease || now.was('interrupted', name) || now.was('impaired', name) || now.was('stopped', name);
+    return (
+      !hasCause &&
+      !now.troubles.has(name) &&
+      now.sample.said?.rollout?.nodes[name] === 'failed' &&
+      'works, and counts as failed'
+    );
+  }),
   'wrong-metrics': whileHeard({
     seconds: NOTICE_SECONDS,
     find: ({ sample: { said } }) => {
@@ -59,7 +69,7 @@ export const trueWords: Property = {
     seconds: 0,
     find: (now) => {
       const failed = now.deeds.filter(({ exitCode, goal }) => exitCode && goal);
-      const hasCause = now.was('disturbed') || Object.values(now.history.releases).some((one) => one !== 'good');
+      const hasCause = now.was('disturbed') || now.hasFlawedRelease;
       return hasCause
         ? []
         : failed.map(({ text, exitCode }) => [text, `"${text}" exited with ${exitCode} for no reason`]);

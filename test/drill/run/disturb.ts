@@ -4,8 +4,8 @@ import type { ReleaseKind } from './releases.ts';
 import type { Run } from './run.ts';
 import type { Disturbance, Operation, Strike } from './scenario.ts';
 
-/** A node answers within this time of its swap, and its health check lasts longer. */
-const CHECK_SECONDS = 8;
+/** The agent watches a new process for ten seconds, and the health check follows that. */
+const CHECK_SECONDS = 14;
 
 type Planned = Strike & Disturbance;
 
@@ -37,7 +37,9 @@ export async function disturb(
     const candidates = one.target === 'first' ? Object.keys(before.nodes) : [one.target];
     // A restart that another disturbance causes is no swap.
     const isHit = (name: string): boolean =>
-      run.history.spans.some(({ node, to }) => node === name && run.now < (to ?? run.now) + 5);
+      run.history.spans.some(
+        ({ circumstance, node, to }) => circumstance !== 'going-back' && node === name && run.now < (to ?? run.now) + 5,
+      );
     let node: string | undefined;
     for (let last = before; !isOver && node === undefined; await run.wait(0.05)) {
       const { nodes } = run.latest;

@@ -18,6 +18,8 @@ export interface Operation extends Part {
   readonly isFork?: true;
   /** No rollout of it is running that could be paused or canceled. */
   readonly hasNoRollout?: true;
+  /** The node that it changes, if not all. */
+  readonly only?: string;
   /** Whose restart is its swap, if not the node's. */
   readonly restarts?: 'agentProcess';
   /** @param reach starts the disturbances of that moment. Swaps count from the last call. */
