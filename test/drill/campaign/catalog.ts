@@ -56,5 +56,5 @@ export function scenarioNamed(name: string, { operations, disturbances }: Catalo
 }
 
 export function isAtSwap(moment: Moment): boolean {
-  return moment === 'swap' || moment === 'check';
+  return moment !== 'before' && moment !== 'armed';
 }

@@ -31,8 +31,9 @@ export function nextScenario({ operations, disturbances }: Catalog, open: Readon
   const operation = operations.get(name) as Operation;
   const isWanted = (other: string): boolean => open.size === 0 || open.has(`${name} ${other}`);
   const release = pick(operation.releases.filter(isWanted)) ?? 'good';
-  // These are undone before any check.
-  const comes = (moment: Moment): boolean => moment !== 'check' || !/^crashes-(at-)?once$/.test(release);
+  // These are undone within seconds.
+  const comes = (moment: Moment): boolean =>
+    !['start', 'check'].includes(moment) || !/^crashes-(at-)?once$/.test(release);
   const strikes: Strike[] = [];
   for (const key of shuffled(disturbances.keys(), seed).filter(isWanted)) {
     const one = disturbances.get(key);

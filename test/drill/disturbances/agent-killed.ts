@@ -2,7 +2,7 @@ import type { Disturbance } from '../run/scenario.ts';
 
 /** Its service manager restarts it. */
 export const disturbance: Disturbance = {
-  moments: ['armed', 'swap', 'check'],
+  moments: ['armed', 'swap', 'start', 'check'],
   hits: 'host',
   circumstances: ['interrupted'],
   seconds: 0,

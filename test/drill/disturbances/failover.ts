@@ -5,7 +5,7 @@ const FILES = ['config/priv_validator_key.json', 'data/priv_validator_state.json
 
 /** The validator dies and is disabled, and the standby takes its key for good. */
 export const disturbance: Disturbance = {
-  moments: ['before', 'armed', 'check'],
+  moments: ['before', 'armed', 'start', 'check'],
   hits: 'host',
   circumstances: [],
   seconds: 0,

@@ -51,7 +51,11 @@ async function nodeOn(host: Host): Promise<NodeTruth> {
   const answer = await status(rpcUrlOf(host), ANSWER_MS).catch(() => null);
   const processes = processesOn(host);
   const find = (pattern: RegExp): string | null => processes.find(({ command }) => pattern.test(command))?.path ?? null;
-  const [node, agent, sidecar] = [find(/^\S*forkd start /), find(/^\S*bin\/hoodcloud-agent run/), find(/feeder httpd/)];
+  const [node, agent, sidecar] = [
+    find(/^\S*forkd start /),
+    find(/^\S*bin\/hoodcloud-agent run/),
+    find(/bin\/feeder infinity/),
+  ];
   const file = (path: string): string => readFileSync(join(host.root, FORKD_ON_HOST.home, path), 'utf8');
   return {
     process: node,

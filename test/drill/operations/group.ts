@@ -4,10 +4,11 @@ import { PATCH_RELEASES } from '../run/releases.ts';
 import { HEALTH_WAIT } from '../run/run.ts';
 import type { Operation } from '../run/scenario.ts';
 
-/** The chain has no second program, so BusyBox stands in for a price feeder. It runs only under a name like its own. */
-const FEEDER = 'busybox-feeder';
+/** The chain has no second program, so a copy of `sleep` stands in for a price feeder. */
+const FEEDER = 'feeder';
 const UNIT = `[Service]
-ExecStart=/usr/local/bin/${FEEDER} httpd -f -p 127.0.0.1:7171 -h /var/lib/feeder
+ExecStart=/usr/local/bin/${FEEDER} infinity
+StateDirectory=feeder
 Restart=always
 
 [Install]
@@ -17,20 +18,14 @@ WantedBy=multi-user.target
 export const operation: Operation = {
   releases: PATCH_RELEASES,
   async equip(host) {
-    await host.writeFile(`/usr/local/bin/${FEEDER}`, await readFile('/bin/busybox'), 0o755);
-    await host.writeFile('/var/lib/feeder/metrics', 'feeder_up 1\n');
+    await host.writeFile(`/usr/local/bin/${FEEDER}`, await readFile('/bin/sleep'), 0o755);
     await host.writeFile('/etc/systemd/system/feeder.service', UNIT);
     await host.must('systemctl', 'enable', '--now', 'feeder');
-    const answers = [
-      'client=other',
-      'part_of=forkd',
-      'data_dir=/var/lib/feeder',
-      'metrics=http://127.0.0.1:7171/metrics',
-    ];
+    const answers = ['client=other', 'part_of=forkd', 'data_dir=/var/lib/feeder', 'metrics=none'];
     return answers.map((answer) => `--answer feeder:${answer}`).join(' ');
   },
   async perform(run, kind, reach) {
-    const feeder = run.fleet.site.publish(FEEDER, await readFile('/bin/busybox'), { Release: 'v0.1.1' });
+    const feeder = run.fleet.site.publish(FEEDER, await readFile('/bin/sleep'), { Release: 'v0.1.1' });
     await run.must('hoodctl', 'upgrade', CHAIN, 'v0.1.1', '--component', FEEDER, ...feeder, '--store-only');
     await run.must(...(await run.release('v1.0.1', kind)), '--store-only');
     run.subject = 'group';

@@ -2,10 +2,10 @@ import { EventEmitter, once } from 'node:events';
 import type { Sample } from '../history/history.ts';
 import type { ReleaseKind } from './releases.ts';
 import type { Run } from './run.ts';
-import type { Disturbance, Operation, Strike } from './scenario.ts';
+import type { Disturbance, Moment, Operation, Strike } from './scenario.ts';
 
 /** The agent watches a new process for ten seconds, and the health check follows that. */
-const CHECK_SECONDS = 14;
+const SECONDS_AFTER_SWAP: Partial<Record<Moment, number>> = { swap: 0, start: 5, check: 14 };
 
 type Planned = Strike & Disturbance;
 
@@ -48,14 +48,14 @@ export async function disturb(
       );
       last = run.latest;
     }
-    if (one.moment === 'check') await run.wait(CHECK_SECONDS);
+    await run.wait(SECONDS_AFTER_SWAP[one.moment] ?? 0);
     if (node !== undefined && !isOver) await strike(one, node);
   };
 
   await operation.perform(run, release, async (moment) => {
     for (const one of strikes.filter((each) => each.moment === moment)) await strike(one, one.target);
     if (moment === 'before' && operation.isFork) return;
-    for (const one of strikes.filter((each) => ['swap', 'check'].includes(each.moment)))
+    for (const one of strikes.filter((each) => each.moment in SECONDS_AFTER_SWAP))
       inBackground(strikeAtSwap(one, run.latest));
   });
   isOver = true;

@@ -3,8 +3,8 @@ import type { Circumstance } from '../history/history.ts';
 import type { ReleaseKind } from './releases.ts';
 import type { Run } from './run.ts';
 
-/** Before the command, once a fork is armed, when a node's process has ended, and in that node's health check. */
-export type Moment = 'before' | 'armed' | 'swap' | 'check';
+/** Before the command, once a fork is armed, when a node's process has ended, just after its start, and in its check. */
+export type Moment = 'before' | 'armed' | 'swap' | 'start' | 'check';
 
 interface Part {
   /** Runs on each of our hosts before it joins. @returns further flags for the join line */

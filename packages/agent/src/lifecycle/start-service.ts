@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
-import { AgentError } from '../errors/agent-error.ts';
+import { AgentError, describeError } from '../errors/agent-error.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
 import { keepDown } from './keep-down.ts';
 import type { ManagedService } from './managed-service.ts';
@@ -41,7 +41,19 @@ export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
  */
 export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
   await (applies('run_intent', request.purpose) ? awaitRules(service) : takeOver(service, request));
-  return pastDoubleSignCheck(service, request, () => tryStart(service, request));
+  try {
+    return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
+  } catch (error) {
+    const hasEnded = applies('run_intent', request.purpose) && describeError(error).code === 'start_failed';
+    if (hasEnded && (await wasStoppedByHand(service).catch(() => false))) return 'left_down';
+    throw error;
+  }
+}
+
+/** That is no fault of the release, unless it had crashed first. */
+async function wasStoppedByHand(service: ManagedService): Promise<boolean> {
+  const { intent, status } = await service.observe(true);
+  return intent.state === 'stopped' && status.restarts === 0 && !status.held;
 }
 
 async function tryStart(service: ManagedService, request: StartRequest): Promise<StartResult> {

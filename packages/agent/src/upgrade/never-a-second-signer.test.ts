@@ -142,6 +142,20 @@ describe('a node that its operator', () => {
     expect(agent.starts()).toBe(0);
   });
 
+  it.each([
+    ['a patch', {}],
+    ['a fork', AT_FORK],
+  ])('stops while its start is watched keeps the release of %s', async (_, fields) => {
+    const { agent, host, stop } = await validator();
+    const spawn = host.spawn.bind(host);
+    host.spawn = () => {
+      spawn();
+      queueMicrotask(stop);
+    };
+    expect(await agent.send(UPGRADE, fields)).toMatchObject(STAYED_DOWN);
+    expect([host.installed, host.held, agent.starts()]).toEqual([agent.target, false, 1]);
+  });
+
   it('stops during the health check is not started by the undo', async () => {
     const { agent, stop } = await validator();
     await agent.send(UPGRADE, {});
