@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 import { validatorWarnings } from '../plans/validator-warnings.ts';
@@ -76,6 +77,30 @@ it('tells a stopped node that its key was checked, also if no other node has it,
   await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: ['CC'], bans: [] }));
   await old.report(signing(['CC']));
   await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: [] }));
+});
+
+it('frees the key of a node that is stopped in its health check, but not of one that its upgrade has stopped', async () => {
+  const { db } = fixture;
+  const { old, standby } = await failover(['AA']);
+  const bans = async () => startBansOf(await loadSharedKeys(db)).get(old.nodeId);
+  await standby.report(down(false));
+  await db.updateTable('nodes').set({ state: 'maintenance' }).where('id', '=', standby.nodeId).execute();
+  expect(await bans()).toHaveLength(1);
+  const rollout_id = await insertRollout(db, { status: 'completed' });
+  const rollout_node_id = await insertRolloutNode(db, rollout_id, standby.nodeId, { status: 'validating' });
+  const check = {
+    attempt_id: 'a',
+    binary_name: 'cometbft',
+    health_wait_ms: 1,
+    workflow_id: 'w',
+    since: new Date(),
+    expected_checksum: '',
+  };
+  await db
+    .insertInto('health_validations')
+    .values({ ...check, node_id: standby.nodeId, rollout_id, rollout_node_id })
+    .execute();
+  expect(await bans()).toEqual([]);
 });
 
 it('welcomes a returning host with its ban', async () => {

@@ -35,11 +35,15 @@ export async function loadSharedKeys(db: Db, chain?: string): Promise<SharedKeys
   return rows.map(({ members, ...keys }) => ({ ...keys, holders: members.flatMap((one) => holders.get(one) ?? []) }));
 }
 
+/** Its upgrade has started it already, so if it is stopped now, that was a person. */
+const IS_IN_CHECK = sql`exists (
+  select from health_validations v where v.node_id = n.id and v.binary_name = c.binary_name and v.status = 'open')`;
+
 async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
   const { rows } = await sql<KeyHolder>`
     select n.id as "nodeId", n.name, c.binary_name as "binaryName",
            case when c.keys_loaded_at = c.updated_at then 'loaded'
-                when c.active or n.state = 'maintenance' then 'starting'
+                when c.active or n.state = 'maintenance' and (c.crashed or not ${IS_IN_CHECK}) then 'starting'
                 when c.crashed then 'crashed' else 'stopped' end as state,
            c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000}) as "isReporting",
            coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt"
