@@ -8,4 +8,11 @@ export interface ExpectedFailure {
   readonly shownBy: string;
 }
 
-export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [];
+export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
+  {
+    why: 'No incident exists for a halted chain.',
+    fault: 'no-page',
+    where: /coordinated-restart|chain-halt/,
+    shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
+  },
+];

@@ -84,9 +84,13 @@ it('frees the key of a node that is stopped in its health check, but not of one 
   const { old, standby } = await failover(['AA']);
   const bans = async () => startBansOf(await loadSharedKeys(db)).get(old.nodeId);
   await standby.report(down(false));
-  await db.updateTable('nodes').set({ state: 'maintenance' }).where('id', '=', standby.nodeId).execute();
-  expect(await bans()).toHaveLength(1);
   const rollout_id = await insertRollout(db, { status: 'completed' });
+  await db
+    .updateTable('nodes')
+    .set({ state: 'maintenance', maintenance_owner: rollout_id })
+    .where('id', '=', standby.nodeId)
+    .execute();
+  expect(await bans()).toHaveLength(1);
   const rollout_node_id = await insertRolloutNode(db, rollout_id, standby.nodeId, { status: 'validating' });
   const check = {
     attempt_id: 'a',
