@@ -103,8 +103,8 @@ function askOperator(tx: Db, validation: OpenValidation, stall: Stall): Promise<
         ];
   // A finished rollout takes no answer, so its check ends here.
   const advice = isEndedRollout(validation.rolloutStatus)
-    ? 'The node was not stopped. Its rollout has finished, so the check ends. Read its log, then resolve this incident or roll out a fix.'
-    : `The node was not stopped, and the check continues. Read its log, then ${choices}.`;
+    ? 'The node was left as it is. Its rollout has finished, so the check ends. Read its log, then resolve this incident or roll out a fix.'
+    : `The node was left as it is, and the check continues. Read its log, then ${choices}.`;
   return openStalled(tx, validation, stall, what, advice);
 }
 

@@ -94,7 +94,7 @@ export const HEALTH_REASONS = {
   passed_by_operator: { severity: 'warning', sentence: 'Accepted by {actor} without a passed health check.' },
   health_check_stalled: {
     severity: 'warning',
-    sentence: 'The health check of {node} has stalled; the node keeps running and is still checked. {why}',
+    sentence: 'The health check of {node} has stalled; the node is left as it is and is still checked. {why}',
   },
   health_check_abandoned: {
     severity: 'warning',
