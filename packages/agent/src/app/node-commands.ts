@@ -20,7 +20,7 @@ const LATE_START_MS = 2_000;
 /**
  * Starts a component at an operator's request, which calls off a move that has not finished.
  * @param force the operator knows that no other node signs with its key
- * @throws AgentError `upgrade_open` | `node_moving` | `duplicate_key` | `key_replaced`
+ * @throws AgentError `upgrade_open` | `node_moving` | `duplicate_key` | `key_unconfirmed`
  */
 export async function nodeStart(
   config: AgentConfig,

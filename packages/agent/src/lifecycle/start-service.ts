@@ -19,7 +19,7 @@ export interface StartRequest extends Pick<Start, 'budgets' | 'before' | 'onProg
   readonly purpose: Purpose;
   /** For a start by hand: the operator knows better than the ban. */
   readonly force?: boolean;
-  /** For a start by hand: a new key that the control plane has not checked is refused, instead of a warning. */
+  /** For a start by hand: a key that the control plane has not checked is refused, instead of a warning. */
   readonly needsKeyCheck?: boolean;
   readonly doubleSignCheck?: DoubleSignCheck | undefined;
   /** The checksum that must run; null accepts any. */
@@ -27,7 +27,7 @@ export interface StartRequest extends Pick<Start, 'budgets' | 'before' | 'onProg
 }
 
 /** `activating`: the node was still starting at the timeout, perhaps migrating, and was left running. */
-export type StartResult = 'running' | 'activating' | 'left_down';
+export type StartResult = 'running' | 'activating' | 'left_down' | 'stopped_by_hand';
 
 /** The longest that a start takes: a node that appears at the end of `startMs` still gets its stable time. */
 export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
@@ -37,7 +37,8 @@ export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
 /**
  * The only code that starts a node. It reads the run intent and the ban immediately before each try, and leaves the
  * node down if either forbids the start. Starting a service that runs only watches it.
- * @throws AgentError `start_failed` | `wrong_artifact_running` | `duplicate_key` | `key_replaced`, and what the runtime throws
+ * @throws AgentError `start_failed` | `wrong_artifact_running` | `duplicate_key` | `key_replaced` | `key_unconfirmed`,
+ *   and what the runtime throws
  */
 export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
   await (applies('run_intent', request.purpose) ? awaitRules(service) : takeOver(service, request));
@@ -45,7 +46,7 @@ export async function startService(service: ManagedService, request: StartReques
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
   } catch (error) {
     const hasEnded = applies('run_intent', request.purpose) && describeError(error).code === 'start_failed';
-    if (hasEnded && (await wasStoppedByHand(service).catch(() => false))) return 'left_down';
+    if (hasEnded && (await wasStoppedByHand(service).catch(() => false))) return 'stopped_by_hand';
     throw error;
   }
 }
@@ -132,22 +133,27 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
   await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now() });
 }
 
-/** A key that was copied a moment ago has no ban yet, even if it is in use. So the lack of one proves nothing. */
+/** The lack of a ban proves nothing if the key was copied a moment ago, or the agent has been out of touch. */
 async function awaitKeyCheck(service: ManagedService, { onProgress, needsKeyCheck }: StartRequest): Promise<void> {
   const { now, keys, rules, runtime } = service.parts;
-  const key = await keys?.newKey();
-  if (!key || (await runtime.status()).state === 'running') return;
-  const isChecked = (): boolean => rules.read()?.checkedKeys?.includes(key) === true;
+  const maySign = service.isValidator || (await service.hasNewKey());
+  if (!maySign || (await runtime.status()).state !== 'stopped') return;
+  const key = await keys?.nextKey();
+  const known = rules.read();
+  // The control plane repeats the rules of a stopped node, so what returns is new.
+  if (known) await rules.write({ validator: known.validator, bans: known.bans });
+  const isChecked = (checked = rules.read()?.checkedKeys): boolean =>
+    checked !== undefined && (!key || checked.includes(key));
   const endMs = now() + KEY_CHECK_MS;
-  onProgress(0, 'The validator key has changed. Waiting for the control plane to confirm that no other node uses it.');
+  onProgress(0, 'Waiting for the control plane to confirm that no other node uses the validator key.');
   // A ban may be about to end, if the other node was stopped just now.
   while (!(isChecked() && service.ban === null) && now() < endMs) await sleep(100);
   if (isChecked() || service.ban !== null) return;
-  const doubt =
-    'the control plane has not confirmed that its new validator key is unused, and two signers get it slashed';
-  if (!needsKeyCheck) return onProgress(0, `Warning: ${runtime.serviceName()} is started, but ${doubt}.`);
+  const doubt = 'the control plane has not confirmed that its validator key is unused, and two signers get it slashed';
+  // Without a key file that can be read, it may have a remote signer, or be a component that does not sign.
+  if (!(needsKeyCheck && key)) return onProgress(0, `Warning: ${runtime.serviceName()} is started, but ${doubt}.`);
   throw new AgentError(
-    'key_replaced',
-    `${runtime.serviceName()} was not started, because ${doubt}. \`hoodcloud-agent status\` shows whether the agent runs and is connected. If you know that the key's other node is stopped, add --force`,
+    'key_unconfirmed',
+    `${runtime.serviceName()} was not started, because ${doubt}. \`hoodcloud-agent status\` shows whether the agent runs and is connected. If you know that no other node runs with the key, add --force`,
   );
 }

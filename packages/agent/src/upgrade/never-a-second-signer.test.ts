@@ -63,7 +63,9 @@ describe('a validator whose key a standby has loaded', () => {
     stop();
     await ban(holderRuns);
     const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
-    const start = (force) => startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, force });
+    const onProgress = () => Object.assign(agent, { clockAheadMs: 60_000 });
+    const start = (force) =>
+      startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, force, onProgress });
     await expect(start(false)).rejects.toMatchObject({ code: 'duplicate_key' });
     expect(agent.starts()).toBe(0);
     expect(await start(true)).toBe('running');
@@ -145,14 +147,14 @@ describe('a node that its operator', () => {
   it.each([
     ['a patch', {}],
     ['a fork', AT_FORK],
-  ])('stops while its start is watched keeps the release of %s', async (_, fields) => {
+  ])('stops while its start is watched keeps the release of %s, which is still to be checked', async (_, fields) => {
     const { agent, host, stop } = await validator();
     const spawn = host.spawn.bind(host);
     host.spawn = () => {
       spawn();
       queueMicrotask(stop);
     };
-    expect(await agent.send(UPGRADE, fields)).toMatchObject(STAYED_DOWN);
+    expect(await agent.send(UPGRADE, fields)).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: false });
     expect([host.installed, host.held, agent.starts()]).toEqual([agent.target, false, 1]);
   });
 
@@ -186,6 +188,27 @@ describe('a node that its operator', () => {
     const result = await agent.send(UPGRADE, {}, at('after:acquire_artifact', start));
     expect(result).toMatchObject({ leftStopped: false, runningChecksum: agent.target });
   });
+});
+
+it.each([
+  ['a key file', 'AA', 'key_unconfirmed'],
+  ['keys that cannot be read, with a warning', null, 'running'],
+])('a start by hand does not rely on an earlier word of the control plane: %s', async (_, key, expected) => {
+  const { agent, stop } = await validator();
+  agent.keys = { follow: async () => undefined, newKey: async () => null, nextKey: async () => key };
+  await rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: ['AA'] });
+  stop();
+  const said = [];
+  const onProgress = (_, note) => said.push(note) && Object.assign(agent, { clockAheadMs: 60_000 });
+  const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+  const start = startService(agent.service(), {
+    purpose: 'by_hand',
+    wanted: null,
+    budgets,
+    onProgress,
+    needsKeyCheck: true,
+  });
+  expect([await start.catch(({ code }) => code), said.join().includes('Warning')]).toEqual([expected, key === null]);
 });
 
 describe('a validator whose host died in mid-upgrade', () => {
@@ -232,7 +255,7 @@ describe('a node that was given another key after its start', () => {
     const scene = await validator();
     await rulesFile(scene.agent.stateDir).write({ validator: false, bans: [] });
     let key: string | null = null;
-    scene.agent.keys = { follow: async () => undefined, newKey: async () => key };
+    scene.agent.keys = { follow: async () => undefined, newKey: async () => key, nextKey: async () => key };
     const copyKey = (copied: string | null = 'AA') => {
       key = copied;
     };
@@ -269,7 +292,7 @@ describe('a node that was given another key after its start', () => {
   it.each([
     ['in use', { checkedKeys: ['AA'], bans: [BAN] }, true, 'duplicate_key', 1],
     ['free', { checkedKeys: ['AA'] }, true, 'running', 1],
-    ['not checked', { checkedKeys: ['BB'] }, true, 'key_replaced', 1],
+    ['not checked', { checkedKeys: ['BB'] }, true, 'key_unconfirmed', 1],
     ['not checked, on a host of an earlier release', {}, false, 'running', 2],
   ])(
     'is started by hand only on the word of the control plane: %s',

@@ -70,11 +70,13 @@ it('bans a stopped node that was given the key, although it has run more recentl
   expect(startBansOf(await loadSharedKeys(fixture.db)).get(old.nodeId)).toMatchObject([{ ...ban, holderRuns: false }]);
 });
 
-it('tells a stopped node that its key was checked, also if no other node has it, until it runs', async () => {
+it('keeps telling a stopped node that its key was checked, also if no other node has it, until it runs', async () => {
   const { old } = await failover([]);
   const atRest = { unit: 'block', localKeys: { ids: ['CC'] } };
   await old.report(componentReport({ active: false, mainPid: 0, runningChecksum: '', signing: atRest }));
   await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: ['CC'], bans: [] }));
+  const heard = old.rules();
+  await eventually(() => expect(old.rules()).not.toBe(heard));
   await old.report(signing(['CC']));
   await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: [] }));
 });

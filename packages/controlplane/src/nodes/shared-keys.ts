@@ -62,12 +62,15 @@ export interface KeysAtRest {
   readonly isValidator: boolean;
 }
 
-/** By node id: the keys of components that are down. Only a single key is ever read from a disk. */
+/** By node id: the validators and key holders that have a component down. Only a single key is ever read from a disk. */
 export async function loadKeysAtRest(db: Db): Promise<Map<string, KeysAtRest>> {
+  const isValidator = sql`(${IS_VALIDATOR} or nodes.signing ->> 'signedAs' is not null)`;
   const { rows } = await sql<KeysAtRest & { id: string }>`
-    select nodes.id, array_agg(c.local_keys[1] order by c.binary_name) as keys, ${IS_VALIDATOR} as "isValidator"
+    select nodes.id, array_remove(array_agg(c.local_keys[1] order by c.binary_name), null) as keys,
+           ${isValidator} as "isValidator"
       from node_components c join nodes on nodes.id = c.node_id
-     where not c.active and cardinality(c.local_keys) = 1 and nodes.state not in ('terminating', 'terminated')
+     where not c.active and (cardinality(c.local_keys) > 0 or ${isValidator})
+       and nodes.state not in ('terminating', 'terminated')
      group by nodes.id`.execute(db);
   return new Map(rows.map(({ id, ...rest }) => [id, rest]));
 }

@@ -11,6 +11,7 @@ const SETUP_ERRORS = {
   auto_remove: 'node',
   binary_replaced: 'node',
   key_replaced: 'node',
+  key_unconfirmed: 'node',
   compose_refused: 'node',
   config_drift: 'node',
   config_edit_refused: 'node',

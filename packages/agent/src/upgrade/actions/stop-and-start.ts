@@ -18,7 +18,8 @@ export const startNode: UpgradeAction = {
   },
   execute: async (params) => {
     // A node that is still activating goes on to the health check, which knows how long its migration may take.
-    await startService(params.service, { ...params, wanted: requireWantedChecksum(params) });
+    const result = await startService(params.service, { ...params, wanted: requireWantedChecksum(params) });
+    params.learn({ wasStarted: result !== 'left_down' });
     // Files that stay are removed before the next download, and must not undo a good start.
     await params.runtime.removeReplaced?.().catch(() => undefined);
   },

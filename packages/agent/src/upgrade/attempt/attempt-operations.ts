@@ -274,7 +274,9 @@ export class AttemptOperations {
       if (outcome === 'completed') await rm(backupDirOf(component, record.attemptId), { recursive: true, force: true });
       return result;
     }
-    const stoppedBecause = whyDown(await serviceOf(this.#environment, component).stored()) ?? '';
+    // A node that was stopped only after its start still gets its health check, which waits for it.
+    const isToBeChecked = outcome === 'completed' && record.progress.wasStarted;
+    const stoppedBecause = isToBeChecked ? '' : (whyDown(await serviceOf(this.#environment, component).stored()) ?? '');
     Object.assign(result, { leftStopped: stoppedBecause !== '', stoppedBecause });
     if (outcome === 'completed') {
       const attempt = { configFiles: request.configFiles, backupDir: backupDirOf(component, record.attemptId) };

@@ -115,7 +115,7 @@ export interface ActionParams {
    */
   readonly inDoubt: boolean;
   /** Keeps what an action learned in the attempt's record, written with the action's result. */
-  readonly learn: (learned: Pick<ActionParams, 'installedChecksum'>) => void;
+  readonly learn: (learned: Pick<ActionParams, 'installedChecksum'> | { readonly wasStarted: boolean }) => void;
   /** Aborts at the action's timeout. */
   readonly signal: AbortSignal;
   readonly onProgress: (progressPct: number, note: string) => void;

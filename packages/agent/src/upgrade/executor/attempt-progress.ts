@@ -8,6 +8,8 @@ export interface AttemptProgress {
   steps: StepEntry[];
   /** What `acquire_artifact` learned. */
   installedChecksum: string | null;
+  /** `start_node` has run the new release. */
+  wasStarted?: boolean;
   /** The reason for the undo; null while the attempt goes forward. */
   failure: AttemptFailure | null;
   /** A full or read-only disk made a step of the undo fail. It is tried again once the disk is writable. */

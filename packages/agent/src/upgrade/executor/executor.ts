@@ -257,9 +257,7 @@ function paramsOf(
     installedChecksum: progress.installedChecksum,
     inDoubt,
     signal,
-    learn: ({ installedChecksum }) => {
-      progress.installedChecksum = installedChecksum;
-    },
+    learn: (learned) => void Object.assign(progress, learned),
     noteUndo: (note) => {
       const { failure } = progress;
       if (failure !== null) progress.failure = { ...failure, message: `${failure.message}; ${note}` };

@@ -28,7 +28,7 @@ export class StartRulesRelay {
     this.#streams = streams;
   }
 
-  /** Sends every ban again, because a host forgets one when a person starts its node. */
+  /** Sends the rules of every banned or stopped signer again, because a host forgets them when a person starts its node. */
   refresh(): Promise<void> {
     this.#loading ??= this.#load().finally(() => {
       this.#loading = null;
@@ -58,8 +58,7 @@ export class StartRulesRelay {
     for (const nodeId of new Set([before, this.#bans, wereAtRest, this.#atRest].flatMap((one) => [...one.keys()]))) {
       const stream = this.#streams.ofNode(nodeId);
       const [bans, then, now] = [this.#bans.get(nodeId), wereAtRest.get(nodeId), this.#atRest.get(nodeId)];
-      const isUnchanged =
-        !bans?.length && before.get(nodeId)?.length === bans?.length && then?.keys.join() === now?.keys.join();
+      const isUnchanged = !bans?.length && before.get(nodeId)?.length === bans?.length && !then && !now;
       const isValidator = before.has(nodeId) || bans !== undefined || (now ?? then)?.isValidator === true;
       if (stream && knowsRules(stream) && !isUnchanged)
         stream.send({ case: 'startRules', value: this.#rulesOf(nodeId, isValidator) });
