@@ -219,8 +219,8 @@ export const MUTANTS = [
   {
     name: 'stale-heartbeat-counts',
     guarantee: 'A heartbeat from before the upgrade cannot pass the health check.',
-    file: `${DOMAIN}/health/health-verdict.ts`,
-    find: 'reading.receivedAt > input.commandEndedAt',
+    file: `${DOMAIN}/health/stops-by-hand.ts`,
+    find: 'receivedAt > commandEndedAt',
     replace: 'true',
     test: `${DOMAIN}/health/health-verdict.test.ts`,
   },

@@ -18,8 +18,8 @@ export const disturbance: Disturbance = {
     ends.push(run.declare('rekeyed', 'standby'));
     await host('standby').sh(runtime.stop);
     for (const path of FILES.map((file) => `${FORKD_ON_HOST.home}/${file}`)) {
-      await host('standby').writeFile('/root/copied', await host('validator').readFile(path), 0o600);
-      await host('standby').sh(`cat /root/copied >${path}`);
+      await host('standby').writeFile('/srv/copied', await host('validator').readFile(path), 0o600);
+      await host('standby').sh(`cat /srv/copied >${path}`);
     }
     await run.wait(15); // a person is no script
     await host('standby').sh(runtime.start);

@@ -13,11 +13,11 @@ export const disturbance: Disturbance = {
     const { runtime, host } = run.fleet;
     const standby = host('standby');
     const ends = [run.declare('rekeyed', 'standby'), run.declare('impaired', 'standby')];
-    await standby.writeFile('/root/copied', await host('validator').readFile(KEY), 0o600);
-    await standby.sh(`systemctl stop hoodcloud-agent; ${runtime.stop}; cp ${KEY} /root/own; cat /root/copied >${KEY}`);
+    await standby.writeFile('/srv/copied', await host('validator').readFile(KEY), 0o600);
+    await standby.sh(`systemctl stop hoodcloud-agent; ${runtime.stop}; cp ${KEY} /srv/own; cat /srv/copied >${KEY}`);
     await run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: standby });
     await run.wait(10);
-    await standby.sh(`${runtime.stop}; cat /root/own >${KEY}; ${runtime.start}; systemctl start hoodcloud-agent`);
+    await standby.sh(`${runtime.stop}; cat /srv/own >${KEY}; ${runtime.start}; systemctl start hoodcloud-agent`);
     await run.sees(60, ({ said }) => said?.nodes.standby?.state === 'healthy');
     for (const end of ends) end();
     return undefined;

@@ -1,6 +1,6 @@
 import type { Disturbance } from '../run/scenario.ts';
 
-const BACKUP = '/root/backup.tar.gz';
+const BACKUP = '/srv/backup.tar.gz';
 
 /** The server loses what has happened since a backup. */
 export const disturbance: Disturbance = {

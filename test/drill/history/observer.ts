@@ -54,7 +54,7 @@ async function nodeOn(host: Host): Promise<NodeTruth> {
   const [node, agent, sidecar] = [
     find(/^\S*forkd start /),
     find(/^\S*bin\/hoodcloud-agent run/),
-    find(/bin\/feeder infinity/),
+    find(/bin\/oracle infinity/),
   ];
   const file = (path: string): string => readFileSync(join(host.root, FORKD_ON_HOST.home, path), 'utf8');
   return {

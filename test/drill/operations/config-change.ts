@@ -9,8 +9,8 @@ export const operation: Operation = {
   releases: PATCH_RELEASES,
   async perform(run, kind, reach) {
     const { host } = run.fleet.server;
-    await run.must(...(await run.release('v1.0.1', kind)), '--out', '/root/manifest.yaml');
-    const manifest = await host.readFile('/root/manifest.yaml');
+    await run.must(...(await run.release('v1.0.1', kind)), '--out', '/srv/manifest.yaml');
+    const manifest = await host.readFile('/srv/manifest.yaml');
     const id = /^upgrade_id: (.+)/m.exec(manifest)?.[1];
     const edit = 'config_edits:\n  - path: config/config.toml\n    set: { moniker: edited }\n';
     await host.writeFile(`${SERVER_DATA}/chains/upgrades/${CHAIN}/${id}.yaml`, manifest + edit);

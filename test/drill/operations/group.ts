@@ -4,11 +4,11 @@ import { PATCH_RELEASES } from '../run/releases.ts';
 import { HEALTH_WAIT } from '../run/run.ts';
 import type { Operation } from '../run/scenario.ts';
 
-/** The chain has no second program, so a copy of `sleep` stands in for a price feeder. */
-const FEEDER = 'feeder';
+/** The chain has no second program, so a copy of `sleep` stands in for an oracle. */
+const ORACLE = 'oracle';
 const UNIT = `[Service]
-ExecStart=/usr/local/bin/${FEEDER} infinity
-StateDirectory=feeder
+ExecStart=/usr/local/bin/${ORACLE} infinity
+StateDirectory=oracle
 Restart=always
 
 [Install]
@@ -18,15 +18,15 @@ WantedBy=multi-user.target
 export const operation: Operation = {
   releases: PATCH_RELEASES,
   async equip(host) {
-    await host.writeFile(`/usr/local/bin/${FEEDER}`, await readFile('/bin/sleep'), 0o755);
-    await host.writeFile('/etc/systemd/system/feeder.service', UNIT);
-    await host.must('systemctl', 'enable', '--now', 'feeder');
-    const answers = ['client=other', 'part_of=forkd', 'data_dir=/var/lib/feeder', 'metrics=none'];
-    return answers.map((answer) => `--answer feeder:${answer}`).join(' ');
+    await host.writeFile(`/usr/local/bin/${ORACLE}`, await readFile('/bin/sleep'), 0o755);
+    await host.writeFile('/etc/systemd/system/oracle.service', UNIT);
+    await host.must('systemctl', 'enable', '--now', 'oracle');
+    const answers = ['client=other', 'part_of=forkd', 'data_dir=/var/lib/oracle', 'metrics=none'];
+    return answers.map((answer) => `--answer oracle:${answer}`).join(' ');
   },
   async perform(run, kind, reach) {
-    const feeder = run.fleet.site.publish(FEEDER, await readFile('/bin/sleep'), { Release: 'v0.1.1' });
-    await run.must('hoodctl', 'upgrade', CHAIN, 'v0.1.1', '--component', FEEDER, ...feeder, '--store-only');
+    const oracle = run.fleet.site.publish(ORACLE, await readFile('/bin/sleep'), { Release: 'v0.1.1' });
+    await run.must('hoodctl', 'upgrade', CHAIN, 'v0.1.1', '--component', ORACLE, ...oracle, '--store-only');
     await run.must(...(await run.release('v1.0.1', kind)), '--store-only');
     run.subject = 'group';
     await reach('before');
@@ -34,7 +34,7 @@ export const operation: Operation = {
       '--chain',
       CHAIN,
       '--component',
-      `${FEEDER}=v0.1.1`,
+      `${ORACLE}=v0.1.1`,
       'forkd=v1.0.1',
       '--host-by-host',
       '--policy',
