@@ -8,7 +8,7 @@ import { blocksOf, inlineCodeOf, pages, ROOT } from './documents.ts';
 /** Generated from the programs or by tests. */
 const GENERATED = /^docs\/(reference\/(hoodctl|presets|container-fidelity|group-failure-policies)|performance)\.md$/;
 /** These pages also name the flags and variables of tests and tools. */
-const FOR_DEVELOPERS = /^(CONTRIBUTING|docs\/(testing|checklists|architecture|decisions\/.*))\.md$/;
+const FOR_DEVELOPERS = /^(CONTRIBUTING|docs\/(testing|drills|checklists|architecture|decisions\/.*))\.md$/;
 
 /** Flags and keys that belong to none of the three programs, by their owner. */
 const NOT_OURS = {

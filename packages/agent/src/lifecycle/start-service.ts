@@ -46,14 +46,15 @@ export async function startService(service: ManagedService, request: StartReques
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
   } catch (error) {
     const hasEnded = applies('run_intent', request.purpose) && describeError(error).code === 'start_failed';
-    if (hasEnded && (await wasStoppedByHand(service).catch(() => false))) return 'stopped_by_hand';
-    throw error;
+    if (!hasEnded || !(await wasStoppedByHand(service).catch(() => false))) throw error;
+    await service.set('stopped');
+    return 'stopped_by_hand';
   }
 }
 
 /** That is no fault of the release, unless it had crashed first. */
 async function wasStoppedByHand(service: ManagedService): Promise<boolean> {
-  const { intent, status } = await service.observe(true);
+  const { intent, status } = await service.peek(true);
   return intent.state === 'stopped' && status.restarts === 0 && !status.held;
 }
 

@@ -232,7 +232,7 @@ export const WAITING_REASONS = {
   node_starting: { from: 'proof', next: 'Nothing: the health wait starts when the node first responds.' },
   stopped_in_check: {
     from: 'proof',
-    next: 'The check goes on when the node runs. If it is to stay down: hoodctl rollout force ROLLOUT NODE',
+    next: 'The check goes on when the node runs. If it is to stay down, accept it (hoodctl rollout force ROLLOUT NODE).',
   },
   startup_timed_out: { from: 'proof', next: READ_NODE_LOG },
   probe_failed: {

@@ -77,9 +77,9 @@ it('reports a switch from a remote signer to a key file, unless an undo has rest
 });
 
 async function runWith(args, env = {}) {
-  const child = spawn('/bin/sh', ['-c', 'read line', 'node', ...args], { env });
+  const child = spawn('/bin/sh', ['-c', 'echo; read line', 'node', ...args], { env });
   onTestFinished(() => child.kill());
-  await once(child, 'spawn');
+  await once(child.stdout, 'data'); // at `spawn`, the kernel may not show its arguments yet
   return { pid: child.pid, end: () => child.kill() && once(child, 'exit') };
 }
 

@@ -31,8 +31,8 @@ import { forgetOld, removePrepared, unmarkPrepared } from './attempt-backups.ts'
 import { backupDirOf, type RunEnvironment, runAttempt } from './attempt-run.ts';
 import { stepsOf } from './attempt-steps.ts';
 import { beginAttempt, rebuildLostRecord } from './begin-attempt.ts';
+import { completeIfDone } from './needless-attempt.ts';
 import { alreadyConfirmed, leftRunning, oldVersionCannotRun, requireUndoable } from './one-way.ts';
-import { completeIfDoneLocally } from './repeated-rollback.ts';
 import { hasStaleReserve, reserveOf } from './rollback-reserve.ts';
 import { writtenConfigs } from './written-configs.ts';
 
@@ -117,7 +117,7 @@ export class AttemptOperations {
       await this.#requireLatest(record);
       reopen(record); // the host no longer shows what was done
     }
-    await completeIfDoneLocally(this.#environment.store, record);
+    await completeIfDone(this.#environment.store, record, component.runtime);
     return this.#run(record, order);
   }
 
