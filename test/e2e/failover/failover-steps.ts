@@ -139,6 +139,27 @@ export class Failover {
     await this.#expectOneSigner();
   }
 
+  /** The key is confirmed to one node at a time. The primary asks second, so that it is never the one that starts. */
+  async startBothByHand(): Promise<void> {
+    const agent = ({ host }: FleetNode, verb: string) => host.exec('node', AGENT_ON_HOST.program, verb, 'forkd');
+    for (const node of [this.#primary, this.#standby]) await agent(node, 'stop-node');
+    const { host } = this.#standby;
+    // The standby's process is not there for as long as this holds its start.
+    const slow = '/run/systemd/system/forkd.service.d/slow.conf';
+    await host.writeFile(slow, `[Service]\nExecStartPre=+/bin/sh -c 'while [ -e ${slow} ]; do sleep 1; done'\n`);
+    await host.must('systemctl', 'daemon-reload');
+    const first = agent(this.#standby, 'start-node');
+    await until(
+      'the confirmed start',
+      async () => (await host.exec('systemctl', 'is-active', 'forkd')).stdout.includes('activating'),
+      60_000,
+    );
+    expect((await agent(this.#primary, 'start-node')).stderr).toContain('was not started');
+    await host.sh(`rm ${slow}; systemctl daemon-reload`);
+    expect(await first).toMatchObject({ code: 0 });
+    await this.#expectOneSigner();
+  }
+
   /** Shows that the checks can fail: a primary that is started by hand trips both. It ends the validator. */
   async expectSecondSignerIsSeen(): Promise<void> {
     const from = await height(this.#pair.other.validator.rpcUrl);

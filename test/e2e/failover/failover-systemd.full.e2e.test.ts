@@ -65,5 +65,7 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
     failover = await Failover.perform(pair, a, b);
   });
 
+  it('is not started by hand while its standby is being started', () => failover.startBothByHand());
+
   it('is caught signing twice once both nodes are started by hand', () => failover.expectSecondSignerIsSeen());
 });

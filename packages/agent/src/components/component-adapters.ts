@@ -3,7 +3,7 @@ import { Checkpoints } from '../checkpoint/checkpoints.ts';
 import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../config/agent-config.ts';
 import { hostStateDir } from '../config/host-nodes.ts';
 import { FileHashes } from '../host/file-hash.ts';
-import { loadedKeyFile } from '../lifecycle/state-file.ts';
+import { intentFile, loadedKeyFile } from '../lifecycle/state-file.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
 import type { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import type { GatewayFiles } from '../runtime/artifacts/download/download-policy.ts';
@@ -104,6 +104,7 @@ export function componentFor(config: AgentConfig, component: ComponentConfig, sh
     move,
     doubleSignCheck,
     keys,
+    asksToStart: () => (intentFile(config.state_dir, binaryName).read()?.asksUntilMs ?? 0) > Date.now(),
     runtime: adapterFor(config, component, shared),
   };
 }

@@ -39,6 +39,7 @@ export interface ReportedComponent {
   readonly checkpoints?: Checkpoints;
   readonly signing?: SigningWatch;
   readonly keys?: KeyWatch | undefined;
+  readonly asksToStart?: (() => boolean) | undefined;
   /**
    * What the node has announced about stopping for a fork.
    * @param height its height now; null if that can't be read
@@ -77,6 +78,8 @@ export async function reportOn(
   const height = heightOf(selectSamples(metrics.samples, wanted.heightMetric));
   const votes = height !== null && height === lastHeight ? await readConsensusVotes(probes, wanted.probes) : null;
   const head = wanted.reference && probes.referenceHead(wanted.reference, wanted.probeTimeoutMs);
+  // Before the status, so that no report shows a node that is being started as neither asking nor running.
+  const asksToStart = component.asksToStart?.() ?? false;
   const [status, configChecksums, notice] = await Promise.all([
     runtime.status(),
     checksumsOf(runtime, configPaths),
@@ -116,6 +119,7 @@ export async function reportOn(
     checkpoints,
     crashed: status.crashed ?? false,
     stopped: status.state === 'stopped' && !isMeantToRun(status) && !status.exited,
+    asksToStart,
     otherInstances: [...(status.otherInstances ?? [])],
     runtimeHealth: status.healthCheck ? RUNTIME_HEALTHS[status.healthCheck.status] : RuntimeHealth.UNSPECIFIED,
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),

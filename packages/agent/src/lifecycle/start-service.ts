@@ -1,10 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
 import { keepDown } from './keep-down.ts';
+import { awaitKeyCheck, endKeyCheck, type KeyCheck } from './key-check.ts';
 import type { ManagedService } from './managed-service.ts';
 import { type Start, type StartBudgets, startFailed, watchNode } from './watch-node.ts';
 
@@ -12,15 +12,11 @@ import { type Start, type StartBudgets, startFailed, watchNode } from './watch-n
 export const FIRST_CONTACT_MS = 30_000;
 /** Longer than a reboot. After that, somebody may have failed over. */
 const LONG_DOWN_MS = 300_000;
-/** Enough for the heartbeats of both hosts of a failover, and for the answer of the control plane. */
-const KEY_CHECK_MS = 20_000;
 
-export interface StartRequest extends Pick<Start, 'budgets' | 'before' | 'onProgress'> {
+export interface StartRequest extends Pick<Start, 'budgets' | 'before'>, KeyCheck {
   readonly purpose: Purpose;
   /** For a start by hand: the operator knows better than the ban. */
   readonly force?: boolean;
-  /** For a start by hand: a key that the control plane has not checked is refused, instead of a warning. */
-  readonly needsKeyCheck?: boolean;
   readonly doubleSignCheck?: DoubleSignCheck | undefined;
   /** The checksum that must run; null accepts any. */
   readonly wanted: string | null;
@@ -41,14 +37,17 @@ export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
  *   and what the runtime throws
  */
 export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
-  await (applies('run_intent', request.purpose) ? awaitRules(service) : takeOver(service, request));
+  const isAutomatic = applies('run_intent', request.purpose);
   try {
+    await (isAutomatic ? awaitRules(service) : takeOver(service, request));
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
   } catch (error) {
-    const hasEnded = applies('run_intent', request.purpose) && describeError(error).code === 'start_failed';
+    const hasEnded = isAutomatic && describeError(error).code === 'start_failed';
     if (!hasEnded || !(await wasStoppedByHand(service).catch(() => false))) throw error;
     await service.set('stopped');
     return 'stopped_by_hand';
+  } finally {
+    if (!isAutomatic) await endKeyCheck(service);
   }
 }
 
@@ -131,30 +130,6 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
     );
   }
   await service.forgetBan();
-  await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now() });
-}
-
-/** The lack of a ban proves nothing if the key was copied a moment ago, or the agent has been out of touch. */
-async function awaitKeyCheck(service: ManagedService, { onProgress, needsKeyCheck }: StartRequest): Promise<void> {
-  const { now, keys, rules, runtime } = service.parts;
-  const maySign = service.isValidator || (await service.hasNewKey());
-  if (!maySign || (await runtime.status()).state !== 'stopped') return;
-  const key = await keys?.nextKey();
-  const known = rules.read();
-  // The control plane repeats the rules of a stopped node, so what returns is new.
-  if (known) await rules.write({ validator: known.validator, bans: known.bans });
-  const isChecked = (checked = rules.read()?.checkedKeys): boolean =>
-    checked !== undefined && (!key || checked.includes(key));
-  const endMs = now() + KEY_CHECK_MS;
-  onProgress(0, 'Waiting for the control plane to confirm that no other node uses the validator key.');
-  // A ban may be about to end, if the other node was stopped just now.
-  while (!(isChecked() && service.ban === null) && now() < endMs) await sleep(100);
-  if (isChecked() || service.ban !== null) return;
-  const doubt = 'the control plane has not confirmed that its validator key is unused, and two signers get it slashed';
-  // Without a key file that can be read, it may have a remote signer, or be a component that does not sign.
-  if (!(needsKeyCheck && key)) return onProgress(0, `Warning: ${runtime.serviceName()} is started, but ${doubt}.`);
-  throw new AgentError(
-    'key_unconfirmed',
-    `${runtime.serviceName()} was not started, because ${doubt}. \`hoodcloud-agent status\` shows whether the agent runs and is connected. If you know that no other node runs with the key, add --force`,
-  );
+  const { asksUntilMs } = await service.stored();
+  await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now(), asksUntilMs });
 }

@@ -70,16 +70,47 @@ it('bans a stopped node that was given the key, although it has run more recentl
   expect(startBansOf(await loadSharedKeys(fixture.db)).get(old.nodeId)).toMatchObject([{ ...ban, holderRuns: false }]);
 });
 
-it('keeps telling a stopped node that its key was checked, also if no other node has it, until it runs', async () => {
+const asking = (key: string) =>
+  componentReport({
+    active: false,
+    mainPid: 0,
+    runningChecksum: '',
+    asksToStart: true,
+    signing: { unit: 'block', localKeys: { ids: [key] } },
+  });
+
+it('keeps confirming the key of a node that asks to start, also if no other node has it', async () => {
   const { old } = await failover([]);
-  const atRest = { unit: 'block', localKeys: { ids: ['CC'] } };
-  await old.report(componentReport({ active: false, mainPid: 0, runningChecksum: '', signing: atRest }));
+  await old.report(asking('CC'));
   await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: ['CC'], bans: [] }));
   const heard = old.rules();
   await eventually(() => expect(old.rules()).not.toBe(heard));
-  await old.report(signing(['CC']));
-  await eventually(() => expect(old.rules()).toMatchObject({ validator: true, checkedKeys: [] }));
 });
+
+it.each([
+  ['is stopped', down(false), 0, ['AA']],
+  ['was stopped when it was last heard', down(false), 3_600_000, []],
+  ['asks at the same time', asking('AA'), 0, []],
+])(
+  'confirms a shared key only if its other node is known to stay down: it %s',
+  async (_, report, silentMs, expected) => {
+    const { old, standby } = await failover(['AA']);
+    await eventually(() => expect(old.bans()).toHaveLength(1));
+    await standby.report(report);
+    await fixture.db
+      .updateTable('node_components')
+      .set({ updated_at: new Date(Date.now() - silentMs) })
+      .where('node_id', '=', standby.nodeId)
+      .execute();
+    await old.report(asking('AA'));
+    // The first of these may have been on its way already.
+    for (let round = 0; round < 2; round += 1) {
+      const heard = old.rules();
+      await eventually(() => expect(old.rules()).not.toBe(heard));
+    }
+    expect(old.rules()).toMatchObject({ bans: [], checkedKeys: expected });
+  },
+);
 
 it('frees the key of a node that is stopped in its health check, but not of one that its upgrade has stopped', async () => {
   const { db } = fixture;

@@ -1,8 +1,7 @@
-import { type KeyHolder, type StartBan, startBanOf } from '@hoodcloud/domain/guards/start-ban';
+import { isKeyFree, type KeyHolder, type StartBan, startBanOf } from '@hoodcloud/domain/guards/start-ban';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { IS_VALIDATOR } from './down-validators.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from './liveness.ts';
 
 /** Local keys that several nodes of one chain had when they last ran. Nodes that share a remote signer have none. */
@@ -57,22 +56,35 @@ async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<stri
   return new Map(rows.map((row) => [`${row.nodeId} ${row.binaryName}`, presumed(row)]));
 }
 
-export interface KeysAtRest {
-  readonly keys: string[];
-  readonly isValidator: boolean;
+/** A component that a person is starting. */
+export interface StartRequest {
+  readonly nodeId: string;
+  readonly binaryName: string;
+  /** Its first local key; empty if it has none. */
+  readonly key: string;
 }
 
-/** By node id: the validators and key holders that have a component down. Only a single key is ever read from a disk. */
-export async function loadKeysAtRest(db: Db): Promise<Map<string, KeysAtRest>> {
-  const isValidator = sql`(${IS_VALIDATOR} or nodes.signing ->> 'signedAs' is not null)`;
-  const { rows } = await sql<KeysAtRest & { id: string }>`
-    select nodes.id, array_remove(array_agg(c.local_keys[1] order by c.binary_name), null) as keys,
-           ${isValidator} as "isValidator"
-      from node_components c join nodes on nodes.id = c.node_id
-     where not c.active and (cardinality(c.local_keys) > 0 or ${isValidator})
-       and nodes.state not in ('terminating', 'terminated')
-     group by nodes.id`.execute(db);
-  return new Map(rows.map(({ id, ...rest }) => [id, rest]));
+export async function loadStartRequests(db: Db): Promise<StartRequest[]> {
+  const { rows } = await sql<StartRequest>`
+    select c.node_id as "nodeId", c.binary_name as "binaryName", coalesce(c.local_keys[1], '') as key
+      from node_components c
+     where not c.active
+       and (select h.components from node_heartbeats h where h.node_id = c.node_id order by h.received_at desc limit 1)
+           @> jsonb_build_array(jsonb_build_object('binary_name', c.binary_name, 'asks_to_start', true))`.execute(db);
+  return rows;
+}
+
+/** By node id, for every node that asks: the keys with which it may start. */
+export function checkedKeysOf(requests: readonly StartRequest[], shared: readonly SharedKeys[]): Map<string, string[]> {
+  const asking = new Set(requests.map(({ nodeId }) => nodeId));
+  const checked = new Map([...asking].map((nodeId): [string, string[]] => [nodeId, []]));
+  for (const { nodeId, binaryName, key } of requests) {
+    const own = shared.filter(({ holders }) =>
+      holders.some((one) => one.nodeId === nodeId && one.binaryName === binaryName),
+    );
+    if (own.every(({ holders }) => isKeyFree(nodeId, holders, asking))) checked.get(nodeId)?.push(key);
+  }
+  return checked;
 }
 
 export interface HolderBan extends StartBan {

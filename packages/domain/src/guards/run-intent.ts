@@ -14,6 +14,8 @@ export interface RunIntent {
   readonly wasEnabled?: boolean | undefined;
   /** The service's hold belongs to a ban, not to an attempt. */
   readonly isFenced?: boolean | undefined;
+  /** A person is starting it, which the control plane is asked about. It has an end in case that command is killed. */
+  readonly asksUntilMs?: number | undefined;
 }
 
 /** What the service manager shows. */

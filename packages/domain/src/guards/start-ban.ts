@@ -10,7 +10,7 @@ export interface StartBan {
 export interface StartRules {
   readonly validator: boolean;
   readonly bans: readonly StartBan[];
-  /** The keys of its stopped components that the bans take into account. */
+  /** For each component that asks to start and may: its first local key, or an empty string. */
   readonly checkedKeys?: readonly string[];
 }
 
@@ -42,4 +42,14 @@ export function startBanOf(own: KeyHolder, holders: readonly KeyHolder[]): Start
   );
   const rival = rivals.find(runs) ?? rivals[0];
   return rival ? { binaryName: own.binaryName, holder: rival.name, holderRuns: runs(rival) } : null;
+}
+
+/**
+ * Whether a person may start this holder of a key. It takes more than the lack of a ban, because a node that is silent
+ * may have been started since, and two that ask at once would each find the other stopped.
+ */
+export function isKeyFree(nodeId: string, holders: readonly KeyHolder[], asking: ReadonlySet<string>): boolean {
+  const staysDown = ({ nodeId: other, state, isReporting }: KeyHolder): boolean =>
+    isReporting && (state === 'stopped' || state === 'crashed') && !asking.has(other);
+  return holders.every((holder) => holder.nodeId === nodeId || staysDown(holder));
 }

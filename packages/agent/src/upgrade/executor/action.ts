@@ -178,6 +178,8 @@ export function configPathsOf({ configFiles }: Pick<ActionParams, 'configFiles'>
 
 /** One component of the node as the agent's own configuration has it, with the adapter for its runtime. */
 export interface Component {
+  /** Whether `start-node` is waiting for the control plane. */
+  readonly asksToStart?: (() => boolean) | undefined;
   /** Absent for the agent itself, which stays when its node moves. */
   readonly move?: NodeMove | undefined;
   readonly binaryName: string;

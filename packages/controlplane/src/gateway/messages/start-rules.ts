@@ -2,10 +2,10 @@ import { create } from '@bufbuild/protobuf';
 import { Operation, type StartRules, StartRulesSchema, type UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Db } from '../../db/database.ts';
 import {
+  checkedKeysOf,
   type HolderBan,
-  type KeysAtRest,
-  loadKeysAtRest,
   loadSharedKeys,
+  loadStartRequests,
   startBansOf,
 } from '../../nodes/shared-keys.ts';
 import type { AgentStream } from '../sessions/agent-stream.ts';
@@ -19,7 +19,7 @@ export class StartRulesRelay {
   readonly #db: Db;
   readonly #streams: StreamRegistry;
   #bans = new Map<string, HolderBan[]>();
-  #atRest = new Map<string, KeysAtRest>();
+  #checked = new Map<string, string[]>();
   #loadedAtMs = Number.NEGATIVE_INFINITY;
   #loading: Promise<void> | null = null;
 
@@ -28,7 +28,7 @@ export class StartRulesRelay {
     this.#streams = streams;
   }
 
-  /** Sends the rules of every banned or stopped signer again, because a host forgets them when a person starts its node. */
+  /** Sends every ban and confirmation again, because a host forgets one when a person starts its node. */
   refresh(): Promise<void> {
     this.#loading ??= this.#load().finally(() => {
       this.#loading = null;
@@ -51,17 +51,17 @@ export class StartRulesRelay {
   }
 
   async #load(): Promise<void> {
-    const [before, wereAtRest] = [this.#bans, this.#atRest];
-    // In this order, the bans cover every key that is called checked.
-    [this.#atRest, this.#bans] = [await loadKeysAtRest(this.#db), startBansOf(await loadSharedKeys(this.#db))];
+    const before = this.#bans;
+    // In this order, a node that has stopped asking is seen to run.
+    const [requests, shared] = [await loadStartRequests(this.#db), await loadSharedKeys(this.#db)];
+    this.#bans = startBansOf(shared);
+    this.#checked = checkedKeysOf(requests, shared);
     this.#loadedAtMs = performance.now();
-    for (const nodeId of new Set([before, this.#bans, wereAtRest, this.#atRest].flatMap((one) => [...one.keys()]))) {
+    for (const nodeId of new Set([...before.keys(), ...this.#bans.keys(), ...this.#checked.keys()])) {
       const stream = this.#streams.ofNode(nodeId);
-      const [bans, then, now] = [this.#bans.get(nodeId), wereAtRest.get(nodeId), this.#atRest.get(nodeId)];
-      const isUnchanged = !bans?.length && before.get(nodeId)?.length === bans?.length && !then && !now;
-      const isValidator = before.has(nodeId) || bans !== undefined || (now ?? then)?.isValidator === true;
-      if (stream && knowsRules(stream) && !isUnchanged)
-        stream.send({ case: 'startRules', value: this.#rulesOf(nodeId, isValidator) });
+      const isUnchanged = before.get(nodeId)?.length === 0 && this.#bans.get(nodeId)?.length === 0;
+      if (stream && knowsRules(stream) && (!isUnchanged || this.#checked.has(nodeId)))
+        stream.send({ case: 'startRules', value: this.#rulesOf(nodeId, true) });
     }
   }
 
@@ -69,7 +69,7 @@ export class StartRulesRelay {
     return create(StartRulesSchema, {
       validator,
       bans: this.#bans.get(nodeId) ?? [],
-      checkedKeys: this.#atRest.get(nodeId)?.keys ?? [],
+      checkedKeys: this.#checked.get(nodeId) ?? [],
     });
   }
 }

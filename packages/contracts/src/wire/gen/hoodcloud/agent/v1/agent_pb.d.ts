@@ -792,7 +792,7 @@ export declare type StartRules = Message<"hoodcloud.agent.v1.StartRules"> & {
   bans: StartBan[];
 
   /**
-   * The keys of its stopped components that the bans take into account.
+   * For each component that asks to start and may: its first local key, or an empty string.
    *
    * @generated from field: repeated string checked_keys = 3;
    */
@@ -1409,6 +1409,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: bool stopped = 116;
    */
   stopped: boolean;
+
+  /**
+   * A person is starting it, and waits for `StartRules.checked_keys`.
+   *
+   * @generated from field: bool asks_to_start = 117;
+   */
+  asksToStart: boolean;
 };
 
 /**
