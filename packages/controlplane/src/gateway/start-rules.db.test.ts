@@ -88,21 +88,17 @@ it('keeps confirming the key of a node that asks to start, also if no other node
 });
 
 it.each([
-  ['is stopped', down(false), 0, ['AA']],
-  ['was stopped when it was last heard', down(false), 3_600_000, []],
-  ['asks at the same time', asking('AA'), 0, []],
+  ['is stopped', down(false), true, ['AA']],
+  ['was stopped a moment before, and is silent since', down(false), false, []],
+  ['asks at the same time', asking('AA'), true, []],
 ])(
   'confirms a shared key only if its other node is known to stay down: it %s',
-  async (_, report, silentMs, expected) => {
+  async (_, report, reportsAgain, expected) => {
     const { old, standby } = await failover(['AA']);
     await eventually(() => expect(old.bans()).toHaveLength(1));
     await standby.report(report);
-    await fixture.db
-      .updateTable('node_components')
-      .set({ updated_at: new Date(Date.now() - silentMs) })
-      .where('node_id', '=', standby.nodeId)
-      .execute();
     await old.report(asking('AA'));
+    if (reportsAgain) await standby.report(report);
     // The first of these may have been on its way already.
     for (let round = 0; round < 2; round += 1) {
       const heard = old.rules();

@@ -1,4 +1,10 @@
-import { isKeyFree, type KeyHolder, type StartBan, startBanOf } from '@hoodcloud/domain/guards/start-ban';
+import {
+  isKeyFree,
+  type KeyHolder,
+  type KeyRequest,
+  type StartBan,
+  startBanOf,
+} from '@hoodcloud/domain/guards/start-ban';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -45,7 +51,8 @@ async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<stri
                 when c.active or n.state = 'maintenance' and (c.crashed or not ${IS_IN_CHECK}) then 'starting'
                 when c.crashed then 'crashed' else 'stopped' end as state,
            c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000}) as "isReporting",
-           coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt"
+           coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt",
+           (extract(epoch from c.updated_at) * 1000)::float8 as "reportedAt"
       from nodes n join node_components c on c.node_id = n.id
      where n.id = any(${[...nodeIds]}::uuid[])`.execute(db);
   const now = new Date();
@@ -57,20 +64,24 @@ async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<stri
 }
 
 /** A component that a person is starting. */
-export interface StartRequest {
-  readonly nodeId: string;
+export interface StartRequest extends KeyRequest {
   readonly binaryName: string;
   /** Its first local key; empty if it has none. */
   readonly key: string;
 }
 
 export async function loadStartRequests(db: Db): Promise<StartRequest[]> {
+  // Only the last two heartbeats count, so that a request that is repeated needs new reports too.
   const { rows } = await sql<StartRequest>`
-    select c.node_id as "nodeId", c.binary_name as "binaryName", coalesce(c.local_keys[1], '') as key
+    select c.node_id as "nodeId", c.binary_name as "binaryName", coalesce(c.local_keys[1], '') as key,
+           (extract(epoch from beats.asked_at) * 1000)::float8 as "askedAt"
       from node_components c
-     where not c.active
-       and (select h.components from node_heartbeats h where h.node_id = c.node_id order by h.received_at desc limit 1)
-           @> jsonb_build_array(jsonb_build_object('binary_name', c.binary_name, 'asks_to_start', true))`.execute(db);
+     cross join lateral (
+        select min(at) filter (where asks) as asked_at, max(at) filter (where asks) = max(at) as still_asks
+          from (select h.received_at as at,
+                       h.components @> jsonb_build_array(jsonb_build_object('binary_name', c.binary_name, 'asks_to_start', true)) as asks
+                  from node_heartbeats h where h.node_id = c.node_id order by h.received_at desc limit 2) latest) beats
+     where not c.active and beats.still_asks`.execute(db);
   return rows;
 }
 
@@ -78,11 +89,11 @@ export async function loadStartRequests(db: Db): Promise<StartRequest[]> {
 export function checkedKeysOf(requests: readonly StartRequest[], shared: readonly SharedKeys[]): Map<string, string[]> {
   const asking = new Set(requests.map(({ nodeId }) => nodeId));
   const checked = new Map([...asking].map((nodeId): [string, string[]] => [nodeId, []]));
-  for (const { nodeId, binaryName, key } of requests) {
+  for (const { nodeId, binaryName, key, askedAt } of requests) {
     const own = shared.filter(({ holders }) =>
       holders.some((one) => one.nodeId === nodeId && one.binaryName === binaryName),
     );
-    if (own.every(({ holders }) => isKeyFree(nodeId, holders, asking))) checked.get(nodeId)?.push(key);
+    if (own.every(({ holders }) => isKeyFree({ nodeId, askedAt }, holders, asking))) checked.get(nodeId)?.push(key);
   }
   return checked;
 }

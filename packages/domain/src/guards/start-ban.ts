@@ -25,6 +25,8 @@ export interface KeyHolder {
   readonly isReporting: boolean;
   /** Epoch milliseconds at which it was last `loaded`; 0 if unknown. */
   readonly loadedAt: number;
+  /** Epoch milliseconds of its last report. */
+  readonly reportedAt?: number;
 }
 
 /**
@@ -44,12 +46,19 @@ export function startBanOf(own: KeyHolder, holders: readonly KeyHolder[]): Start
   return rival ? { binaryName: own.binaryName, holder: rival.name, holderRuns: runs(rival) } : null;
 }
 
+/** A person is starting this node. */
+export interface KeyRequest {
+  readonly nodeId: string;
+  /** Epoch milliseconds. */
+  readonly askedAt: number;
+}
+
 /**
- * Whether a person may start this holder of a key. It takes more than the lack of a ban, because a node that is silent
- * may have been started since, and two that ask at once would each find the other stopped.
+ * Whether a person may start this holder of a key. Each other holder must have reported since the request that it is
+ * down and not asking too. An earlier report proves nothing, because its node may have been started since.
  */
-export function isKeyFree(nodeId: string, holders: readonly KeyHolder[], asking: ReadonlySet<string>): boolean {
-  const staysDown = ({ nodeId: other, state, isReporting }: KeyHolder): boolean =>
-    isReporting && (state === 'stopped' || state === 'crashed') && !asking.has(other);
-  return holders.every((holder) => holder.nodeId === nodeId || staysDown(holder));
+export function isKeyFree(request: KeyRequest, holders: readonly KeyHolder[], asking: ReadonlySet<string>): boolean {
+  const staysDown = ({ nodeId, state, reportedAt = 0 }: KeyHolder): boolean =>
+    reportedAt >= request.askedAt && (state === 'stopped' || state === 'crashed') && !asking.has(nodeId);
+  return holders.every((holder) => holder.nodeId === request.nodeId || staysDown(holder));
 }
