@@ -26,8 +26,11 @@ export async function awaitKeyCheck(service: ManagedService, { onProgress, needs
   const isChecked = (): boolean => rules.read()?.checkedKeys?.some((one) => !key || one === key) === true;
   const endMs = now() + KEY_CHECK_MS;
   onProgress(0, 'Waiting for the control plane to confirm that no other node uses the validator key.');
+  const isWanted = (): boolean => intent.read()?.asksUntilMs !== undefined;
   // A ban may be about to end, if the other node was stopped just now.
-  while (!(isChecked() && service.ban === null) && now() < endMs) await sleep(100);
+  while (isWanted() && !(isChecked() && service.ban === null) && now() < endMs) await sleep(100);
+  if (!isWanted())
+    throw new AgentError('key_unconfirmed', `the start of ${runtime.serviceName()} was called off by another command`);
   if (isChecked() || service.ban !== null) return;
   const doubt = 'the control plane has not confirmed that its validator key is unused, and two signers get it slashed';
   // Without a key file that can be read, it may have a remote signer, or be a component that does not sign.
@@ -38,6 +41,7 @@ export async function awaitKeyCheck(service: ManagedService, { onProgress, needs
   );
 }
 
+/** A start that is still waiting then fails. */
 export async function endKeyCheck({ parts: { intent } }: ManagedService): Promise<void> {
   const stored = intent.read();
   if (stored) await intent.write({ ...stored, asksUntilMs: undefined });

@@ -3,6 +3,7 @@ import { type StopOccasion, shouldRun, stateAtStop, whyDown, withState } from '@
 import { AgentError } from '../errors/agent-error.ts';
 import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
+import { endKeyCheck } from './key-check.ts';
 import type { ManagedService } from './managed-service.ts';
 
 /** `named`: a person was told that the node is down. `halted`: it is down for its fork. */
@@ -35,6 +36,7 @@ export async function stopService(service: ManagedService, stop: Stop): Promise<
 async function recordStop(service: ManagedService, { purpose, ifDown, holds }: Stop): Promise<void> {
   if (purpose === 'ban') return service.setFenced(true);
   if (purpose === 'by_hand') {
+    await endKeyCheck(service);
     await service.set('stopped');
     return holds ? service.setFenced(false) : undefined;
   }

@@ -211,6 +211,19 @@ it.each([
   expect([await start.catch(({ code }) => code), said.join().includes('Warning')]).toEqual([expected, key === null]);
 });
 
+it('a stop by hand calls off a start that is waiting for the control plane', async () => {
+  const { agent, stop } = await validator();
+  stop();
+  const onProgress = async () => {
+    await stopService(agent.service(), { purpose: 'by_hand', signal: AbortSignal.timeout(60_000) });
+    await rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: [''] });
+  };
+  const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+  const start = startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, onProgress });
+  await expect(start).rejects.toThrow('called off');
+  expect(agent.starts()).toBe(0);
+});
+
 describe('a validator whose host died in mid-upgrade', () => {
   it('is not started before the control plane has had its say', async () => {
     const { agent, ban } = await validator();
