@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -56,10 +56,16 @@ export function keepMatrix(all: readonly CrashCell[], crashes: readonly Crash[],
   write('matrix', results);
 }
 
-/** The names of the recorded cells that broke no rule. */
+/** The names of the recorded cells that broke no rule, with the packages as they are now. */
 export function passedCells(): Set<string> {
   const cells = Object.entries(read<MatrixResults>('matrix')?.cells ?? {});
-  return new Set(cells.filter(([, seen]) => !seen.includes('broken: ')).map(([name]) => name));
+  const commitOf = (seen: string): string => seen.slice(0, seen.indexOf(':'));
+  const current = [...new Set(cells.map(([, seen]) => commitOf(seen)))].filter(
+    (one) => spawnSync('git', ['diff', '--quiet', one, '--', ':/packages']).status === 0,
+  );
+  return new Set(
+    cells.filter(([, seen]) => current.includes(commitOf(seen)) && !seen.includes('broken: ')).map(([name]) => name),
+  );
 }
 
 let knownCommit: string | undefined;
