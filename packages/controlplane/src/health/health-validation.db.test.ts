@@ -63,6 +63,18 @@ it('does not pass a node while its chain has no profile, and goes on once it has
   expect(await fixture.validationRow(id)).toMatchObject({ status: 'passed' });
 });
 
+it.each([
+  ['before its upgrade', 1, 'failed'],
+  ['during its upgrade', -1, 'open'],
+])('a node that is not ready, and whose agent has connected %s', async (_, startedAt, status) => {
+  const { node, id } = await upgradedNode();
+  const attempt = fixture.db.updateTable('rollout_nodes').where('node_id', '=', node.nodeId);
+  await attempt.set({ started_at: fixture.at(startedAt) }).execute();
+  await fixture.beats(node, 5, 90, () => ({ judged: { ready: false } }));
+  await validatorFor(chainHealth({ ready_expression: 'true' })).run(fixture.at(91));
+  expect(await fixture.validationRow(id)).toMatchObject({ status });
+});
+
 it('runs again when the wait ends, if that is sooner than its interval', async () => {
   const { node } = await upgradedNode();
   await fixture.beats(node, 5, 30);

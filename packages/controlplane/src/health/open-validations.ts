@@ -24,6 +24,8 @@ export interface OpenValidation {
   readonly nodeState: NodeState;
   /** The agent's current session; null when it has none. */
   readonly sessionId: string | null;
+  /** When that session began; null if that was before the attempt. */
+  readonly reconnectedAt?: number | null;
   readonly bestHeight: number | null;
   readonly heightGrewAt: number | null;
   readonly blockIntervalMs: number | null;
@@ -81,6 +83,8 @@ async function pageAfter(
            v.binary_name as "binaryName", v.expected_checksum as "expectedChecksum", v.health_wait_ms as "healthWaitMs",
            extract(epoch from v.since)::float8 * 1000 as since, n.state as "nodeState",
            (select s.id from agent_sessions s where s.node_id = v.node_id and s.ended_at is null) as "sessionId",
+           (select extract(epoch from s.connected_at)::float8 * 1000 from agent_sessions s
+             where s.node_id = v.node_id and s.ended_at is null and s.connected_at > rn.started_at) as "reconnectedAt",
            c.best_height as "bestHeight", extract(epoch from c.grew_at)::float8 * 1000 as "heightGrewAt",
            c.block_interval_ms as "blockIntervalMs", v.baseline,
            extract(epoch from v.stalled_at)::float8 * 1000 as "stalledAt", rn.attempt_direction as direction,

@@ -33,6 +33,8 @@ const CONSEQUENCES: readonly ReasonCode[] = ['not_ready', 'container_unhealthy',
 /** What only a halt can excuse. */
 const STANDSTILL: readonly ReasonCode[] = ['sync_stalled', 'stopped_signing'];
 const EXCUSABLE = [...SETTLING, ...CONSEQUENCES, ...STANDSTILL];
+/** A host that lost the control plane may have lost its peers too, and nodes dial those again with a back-off. */
+const REDIAL_MS = 120_000;
 
 function shows({ symptoms }: Observation, ...codes: readonly ReasonCode[]): boolean {
   return symptoms.some(({ code }) => codes.includes(code));
@@ -58,7 +60,11 @@ export function diagnose(seen: Observation, input: HealthInput): Diagnosis {
   const absent = absence(readings, last, input);
   if (absent) return absent;
   if (seen.symptoms.some(({ code }) => !EXCUSABLE.includes(code))) return WORSE;
-  return byProgress(seen, last, until, input);
+  const diagnosis = byProgress(seen, last, until, input);
+  const mayHaveBeenCutOff = input.reconnectedAt != null && input.now < input.reconnectedAt + REDIAL_MS;
+  return diagnosis.evidence === 'worse' && mayHaveBeenCutOff
+    ? { ...diagnosis, evidence: 'inconclusive', until }
+    : diagnosis;
 }
 
 /** A migration is over only when the node shows new blocks, or answers at all if it has no height. */

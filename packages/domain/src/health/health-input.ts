@@ -179,6 +179,8 @@ export interface HealthInput {
   readonly commandEndedAt: number;
   /** The agent's current session; null when it has none, and then no reading counts. */
   readonly sessionId: string | null;
+  /** When that session began, if that was during the attempt. */
+  readonly reconnectedAt?: number | null;
   /** SHA-256 or digest that must be running; null when only configs changed and none is known. */
   readonly expectedSha256: string | null;
   readonly nodeState: NodeState;

@@ -44,6 +44,10 @@ describe('a validator that signed before', () => {
     expect([outcome(checked), checked.at]).toEqual(['failed stopped_signing', 31]);
   });
 
+  test('is not undone for the blocks that it missed while its host was cut off', () => {
+    expect(outcome(upgrade(validator(missing(5, 90)), { cutOff: [10, 140] }))).toBe('healthy health_passed');
+  });
+
   test('fails at its first answer with another key', () => {
     const checked = upgrade(validator(notDue, { keys: { identity: 'BB', count: 1 }, standing: 'inactive' }));
     expect([outcome(checked), checked.at]).toEqual(['failed keys_changed', 1]);

@@ -51,6 +51,26 @@ describe('a node that a person stops in its check', () => {
   });
 });
 
+describe('a node whose host was cut off in its check', () => {
+  const alone = (from, to) => ({
+    readingAt: (at) => (at >= from && at < to ? { ...NO_PEERS, height: 1_000 + from } : {}),
+  });
+
+  test('is not undone while it looks for its peers again', () => {
+    const passes = (from, length, search) =>
+      check({ after: alone(from, from + length + search), cutOff: [from, from + length] }).verdict.kind === 'healthy';
+    fc.assert(fc.property(between(0, 40), between(30, 400), between(0, 100), passes), RUNS);
+  });
+
+  test('is undone if it stays stuck, and without delay if it crashes', () => {
+    expect(check({ after: alone(10, 1e9), cutOff: [10, 100] })).toMatchObject({ verdict: { kind: 'failed' }, at: 221 });
+    expect(check({ after: { crashesEvery: 20 }, cutOff: [10, 100] })).toMatchObject({
+      verdict: { kind: 'failed' },
+      at: 101,
+    });
+  });
+});
+
 test('a probe that is too busy to answer for a few heartbeats is no hang', () => {
   const busy = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null };
   const after = { readingAt: (at) => (at > 50 && at < 70 ? busy : {}) };

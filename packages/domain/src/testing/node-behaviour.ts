@@ -39,6 +39,8 @@ export interface Scenario {
   /** The chain halts at this time and resumes at `chainResumesAt`. */
   readonly chainHaltsAt?: number;
   readonly chainResumesAt?: number;
+  /** No heartbeat arrives between these times, and the agent then connects again. */
+  readonly cutOff?: readonly [from: number, to: number];
   readonly blockSeconds?: number;
   readonly heartbeatSeconds?: number;
   /** The default is one minute. Null if the profile has none. */
@@ -101,6 +103,7 @@ function peersAt(scenario: Scenario, at: number, own: number): PeerHeights {
 /** Simulates an upgrade heartbeat by heartbeat until its check passes or fails, or until `seconds` have passed. */
 export function check(scenario: Scenario, seconds = 900): Checked {
   const { before = {}, after, heartbeatSeconds: step = 5, maxBlockSeconds = 60 } = scenario;
+  const [cutAt, backAt] = scenario.cutOff ?? [Infinity, Infinity];
   const maxBlockIntervalMs = maxBlockSeconds === null ? null : maxBlockSeconds * 1000;
   const earlier = Array.from({ length: Math.floor(BEFORE_SECONDS / step) }, (_, index) =>
     readingOf(scenario, before, index * step - BEFORE_SECONDS, index * step),
@@ -111,10 +114,12 @@ export function check(scenario: Scenario, seconds = 900): Checked {
   const readings: HealthReading[] = [];
   let stalledAt: number | null = null;
   for (let at = 1; ; at += step) {
-    readings.push(readingOf(scenario, after, at, at));
+    const session = at < backAt ? { sessionId: 's' } : { sessionId: 's2', reconnectedAt: START + backAt * 1000 };
+    if (at < cutAt || at >= backAt)
+      readings.push({ ...readingOf(scenario, after, at, at), sessionId: session.sessionId });
     const peers = peersAt(scenario, at, readings.findLast(({ height }) => height !== null)?.height ?? 0);
     const chain = aChain({ bestHeight: peers.bestHeight, heightGrewAt: peers.untouchedGrewAt, maxBlockIntervalMs });
-    const fixed = { commandEndedAt: START, sessionId: 's', expectedSha256: NEW, nodeState: 'maintenance' } as const;
+    const fixed = { commandEndedAt: START, ...session, expectedSha256: NEW, nodeState: 'maintenance' } as const;
     const now = START + at * 1000;
     const verdict = evaluateHealth({ ...fixed, now, restartsAtStart: 0, readings, baseline, peers, chain, policy });
     if (verdict.kind === 'stalled') stalledAt ??= at;
