@@ -8,10 +8,10 @@ import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, wasAccepted } from '../incidents/lasting-incidents.ts';
 import type { NewIncident } from '../incidents/open-incident.ts';
-import { DOWN_AS } from '../nodes/down-as.ts';
+import { DOWN_AS, IS_COVERED } from '../nodes/down-as.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
-import { loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
+import { IS_IN_CHECK, loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 
 const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
@@ -66,6 +66,10 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
   };
 }
 
+/** Its health check only waits for such a node, so it is treated like any that was stopped. */
+const IS_STOPPED_IN_CHECK = sql`exists (
+  select from node_components c where c.node_id = n.id and not c.active and not c.crashed and ${IS_IN_CHECK})`;
+
 /** A node that a standby has replaced is left out, because the standby reports on the same key. */
 async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
   const online = sql`last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}`;
@@ -73,11 +77,12 @@ async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
     or signing ->> 'standing' = 'active' and (signing ->> 'status' = 'unknown' or not ${online}))`;
   const { rows } = await sql<Suspect>`
     select id as "nodeId", name as node, signing, signed_at as "signedAt", ${online} as online,
-           state = 'maintenance' as "inMaintenance", ${inDoubt} is true as "isInDoubt"
+           state = 'maintenance' and not ${IS_STOPPED_IN_CHECK} as "inMaintenance", ${inDoubt} is true as "isInDoubt"
       from nodes n
      where signing is not null and state not in ('terminating', 'terminated', 'failed')
        and (${inDoubt} or signing ->> 'keyLoss' is not null)
-       and (signing ->> 'signedAs' is null or (${DOWN_AS}) is distinct from 'standby')`.execute(db);
+       and (signing ->> 'signedAs' is null
+            or (${DOWN_AS}) is distinct from 'standby' and not (${IS_STOPPED_IN_CHECK} and ${IS_COVERED}))`.execute(db);
   return rows;
 }
 

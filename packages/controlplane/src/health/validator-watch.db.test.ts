@@ -195,6 +195,27 @@ async function failedOver() {
   return { old, standby, open, withKey };
 }
 
+const STOPPED = { active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) };
+const isPaged = async (node) => (await node.incidents()).some(({ category }) => category === 'validator_not_signing');
+
+it('an old validator that is stuck in an upgrade does not hide that its standby has stopped', async () => {
+  const { old, standby } = await failedOver();
+  await old.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await standby.report(STOPPED);
+  expect(await isPaged(standby)).toBe(true);
+});
+
+it('a validator that is stopped in its health check has an incident, unless a standby has taken over', async () => {
+  const { old, standby, withKey } = await failedOver();
+  await standby.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await standby.report(STOPPED);
+  expect([await isPaged(old), await isPaged(standby)], 'at the swap').toEqual([false, false]);
+  await fixture.validation(standby.nodeId);
+  expect(await isPaged(standby)).toBe(true);
+  await old.report(withKey);
+  expect([await isPaged(old), await isPaged(standby)]).toEqual([false, false]);
+});
+
 it('a second signer pages again, although the incident for the copied key is still open', async () => {
   const { old, open, withKey } = await failedOver();
   const [reminder] = await open();

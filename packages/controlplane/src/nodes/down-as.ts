@@ -5,11 +5,13 @@ const IS_STOPPED = sql`exists (select from node_components own where own.node_id
 
 /**
  * The key of a validator that has never signed here is unknown, so any other validator of its chain counts for it. The
- * other need not be signing just now, because nobody does while a fork halts the chain.
+ * other need not be signing just now, because nobody does while a fork halts the chain. But `maintenance` hides that a
+ * node is down, so such a node counts only if it was the last to sign.
  */
-const IS_COVERED = sql`exists (
+export const IS_COVERED = sql`exists (
   select from nodes other
    where other.chain_profile_id = n.chain_profile_id and other.state in ('healthy', 'syncing', 'degraded', 'maintenance')
+     and other.id <> n.id and (other.state = 'maintenance' and other.signed_at < n.signed_at) is not true
      and other.signing #>> '{signedAs,identity}' = coalesce(other.signing #>> '{keys,identity}', other.signing #>> '{signedAs,identity}')
      and (n.signing ->> 'signedAs' is null
           or other.signing #>> '{signedAs,identity}' = nullif(n.signing #>> '{signedAs,identity}', '')))`;

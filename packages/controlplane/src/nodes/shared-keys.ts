@@ -41,7 +41,7 @@ export async function loadSharedKeys(db: Db, chain?: string): Promise<SharedKeys
 }
 
 /** Its upgrade has started it already, so if it is stopped now, that was a person. */
-const IS_IN_CHECK = sql`exists (
+export const IS_IN_CHECK = sql`exists (
   select from health_validations v where v.node_id = n.id and v.binary_name = c.binary_name and v.status = 'open')`;
 
 async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
