@@ -4,6 +4,7 @@ import { componentFor, sharedByAdapters } from '../components/component-adapters
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
 import { AgentError } from '../errors/agent-error.ts';
 import type { ManagedService } from '../lifecycle/managed-service.ts';
+import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
 import { type Stop, stopService } from '../lifecycle/stop-service.ts';
 import { needsDrain, whileDrained } from '../readiness/drain-from-command.ts';
@@ -65,6 +66,12 @@ export async function nodeStop(
 ): Promise<void> {
   const service = serviceNamed(config, binaryName);
   await stopComponent(config, service, { endsSupervisor: supervisorToo }, say);
+  // A service that cannot be read must not keep the second stop from happening.
+  const warning = await service.peek().then(
+    (seen) => signerWarning(service, seen),
+    () => null,
+  );
+  if (warning !== null) say(`Warning: ${warning}`);
   if ((await openAttemptOf(config, binaryName)) === null) return;
   await sleep(LATE_START_MS);
   await stopComponent(config, service, { endsSupervisor: supervisorToo }, say);

@@ -1,5 +1,6 @@
 import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
+import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
@@ -123,7 +124,7 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
   const { ban } = service;
   if (ban !== null && applies('duplicate_key', purpose) && !force) {
     const why = whyDown({ state: 'duplicate_key', detail: ban.holder });
-    const doubt = ban.holderRuns ? '' : ' It has crashed or its agent is offline, so it may sign or start again.';
+    const doubt = doubtAbout(ban, service);
     throw new AgentError(
       'duplicate_key',
       `${service.parts.runtime.serviceName()} was not started, because ${why}, and two signers get it slashed.${doubt} Stop ${ban.holder} first. If you know that it is stopped, or that this node no longer has the key, add --force`,
@@ -132,4 +133,11 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
   await service.forgetBan();
   const { asksUntilMs } = await service.stored();
   await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now(), asksUntilMs });
+}
+
+function doubtAbout({ holderRuns }: StartBan, { parts }: ManagedService): string {
+  // The key check removes this field, and every message of the control plane has it.
+  if (parts.rules.read()?.checkedKeys === undefined)
+    return ' The control plane did not answer, so that is only the last that this host has heard.';
+  return holderRuns ? '' : ' It has crashed or its agent is offline, so it may sign or start again.';
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { IfDown, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { writeStateJson } from '../host/record-file.ts';
+import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
 import { stopService } from '../lifecycle/stop-service.ts';
@@ -71,6 +72,22 @@ describe('a validator whose key a standby has loaded', () => {
     expect(await start(true)).toBe('running');
   });
 
+  it.each([true, false])('says whether the ban is only the last word of the control plane: %s', async (isAway) => {
+    const { agent, stop, ban } = await validator();
+    stop();
+    await ban();
+    const rules = rulesFile(agent.stateDir);
+    const onProgress = async () => {
+      if (!isAway) await rules.write({ ...rules.read(), checkedKeys: [] });
+      agent.clockAheadMs = 60_000;
+    };
+    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+    const said = await startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, onProgress }).catch(
+      String,
+    );
+    expect(said.includes('The control plane did not answer')).toBe(isAway);
+  });
+
   it('is not stopped while it runs, because it could not be started again', async () => {
     const { agent, host, ban } = await validator();
     await ban();
@@ -101,6 +118,31 @@ describe('a validator whose key a standby has loaded', () => {
     host.spawn();
     await agent.watch();
     expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({ runningChecksum: agent.target });
+  });
+});
+
+describe('a person on the host is warned', () => {
+  const warningOf = async (agent) => signerWarning(agent.service(), await agent.service().peek());
+
+  it('of a stopped validator until it is disabled', async () => {
+    const { agent, host, stop } = await validator();
+    expect(await warningOf(agent)).toBeNull();
+    stop();
+    expect(await warningOf(agent)).toContain('still enabled');
+    host.shows = { autostart: 'disabled' };
+    expect(await warningOf(agent)).toBeNull();
+  });
+
+  it('of two signers, and then of none', async () => {
+    const { agent, fail, ban, liftBan } = await validator();
+    await ban();
+    expect(await warningOf(agent)).toContain('Stop one of them now');
+    fail();
+    await agent.watch();
+    expect(await warningOf(agent)).toBeNull();
+    await liftBan();
+    await agent.watch();
+    expect(await warningOf(agent)).toContain('nobody may be signing');
   });
 });
 

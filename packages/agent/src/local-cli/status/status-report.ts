@@ -4,6 +4,7 @@ import { adapterFor, type SharedByAdapters, sharedByAdapters } from '../../compo
 import type { AgentConfig, ComponentConfig } from '../../config/agent-config.ts';
 import { AGENT_VERSION } from '../../connection/agent-version.ts';
 import { describeError } from '../../errors/agent-error.ts';
+import { signerWarning } from '../../lifecycle/signer-warning.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { isAgentRunning } from '../../state/agent-lock.ts';
@@ -35,6 +36,8 @@ export interface ComponentStatus {
   readonly held: boolean;
   /** Why no upgrade starts it; absent if it is meant to run. */
   readonly stays_down?: string;
+  /** That its validator has, or may get, two signers or none. */
+  readonly warning?: string;
   readonly main_pid: number | null;
   readonly restarts: number;
   readonly running: Version;
@@ -98,6 +101,7 @@ async function componentStatus(
     (failed: unknown) => ({ status: null, intent: null, error: describeError(failed).message }),
   );
   const { ban } = service;
+  const warning = status && intent && signerWarning(service, { status, intent });
   const staysDown =
     intent &&
     whyDown(
@@ -112,6 +116,7 @@ async function componentStatus(
     state: status?.state ?? null,
     held: status?.held ?? false,
     ...(staysDown && { stays_down: staysDown }),
+    ...(warning && { warning }),
     main_pid: status?.mainPid ?? null,
     restarts: status?.restarts ?? 0,
     running: version(status?.runningChecksum ?? null),
@@ -155,10 +160,11 @@ export function statusText(report: StatusReport): string {
 
 function componentLines(component: ComponentStatus): string[] {
   const { binary_name, service, runtime, state, held, main_pid, restarts, running, installed, open, error } = component;
-  const { stays_down } = component;
+  const { stays_down, warning } = component;
   const lines = [
     `${binary_name}  ${state ?? 'unknown'}${held ? `, held down${stays_down ? '' : ' by an upgrade'}` : ''}  (${runtime}: ${service})`,
     ...(stays_down ? [`  stays down, because ${stays_down}`] : []),
+    ...(warning ? [`  Warning: ${warning}`] : []),
   ];
   if (error !== null) return [...lines, `  its status can't be read: ${error}`, ...openLines(component)];
   lines.push(

@@ -1,0 +1,18 @@
+import { shouldRun } from '@hoodcloud/domain/guards/run-intent';
+import type { ManagedService, Observed } from './managed-service.ts';
+
+/** What a person on the host must know to keep one signer, and no more than one; null if nothing. */
+export function signerWarning(
+  { ban, isValidator, parts }: ManagedService,
+  { intent, status }: Observed,
+): string | null {
+  const name = parts.runtime.serviceName();
+  if (status.state === 'running' && ban?.holderRuns)
+    return `${name} runs, and ${ban.holder} was last seen running with the same validator key. Stop one of them now.`;
+  if (shouldRun(intent) || status.held) return null;
+  if (intent.state === 'duplicate_key' && ban === null)
+    return `${intent.detail} is no longer seen with the key, so nobody may be signing. To sign here, run \`hoodcloud-agent start-node ${parts.binaryName}\`.`;
+  if (intent.state === 'stopped' && isValidator && status.autostart === 'enabled')
+    return `${name} is still enabled, so a reboot may start it. Disable it before another node gets its validator key.`;
+  return null;
+}
