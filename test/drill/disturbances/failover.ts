@@ -1,7 +1,5 @@
-import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { failOver } from '../run/fail-over.ts';
 import type { Disturbance } from '../run/scenario.ts';
-
-const FILES = ['config/priv_validator_key.json', 'data/priv_validator_state.json'];
 
 /** The validator dies and is disabled, and the standby takes its key for good. */
 export const disturbance: Disturbance = {
@@ -9,22 +7,5 @@ export const disturbance: Disturbance = {
   hits: 'host',
   circumstances: [],
   seconds: 0,
-  async begin(run) {
-    const { runtime, host } = run.fleet;
-    const ends = [run.declare('interrupted', 'validator')];
-    await host('validator').sh(runtime.failAndDisable);
-    await run.needs('the validator to be down', ({ nodes }) => nodes.validator?.process === null, 20);
-    run.declare('stopped', 'validator');
-    ends.push(run.declare('rekeyed', 'standby'));
-    await host('standby').sh(runtime.stop);
-    for (const path of FILES.map((file) => `${FORKD_ON_HOST.home}/${file}`)) {
-      await host('standby').writeFile('/srv/copied', await host('validator').readFile(path), 0o600);
-      await host('standby').sh(`cat /srv/copied >${path}`);
-    }
-    await run.wait(15); // a person is no script
-    await host('standby').sh(runtime.start);
-    await run.sees(20, ({ nodes }) => nodes.standby?.loadedKey === run.history.validatorKey);
-    for (const end of ends) end();
-    return undefined;
-  },
+  begin: (run) => failOver(run, run.fleet.runtime.failAndDisable).then(() => undefined),
 };

@@ -21,7 +21,9 @@ export const operation: Operation = {
     await host.writeFile(`/usr/local/bin/${ORACLE}`, await readFile('/bin/sleep'), 0o755);
     await host.writeFile('/etc/systemd/system/oracle.service', UNIT);
     await host.must('systemctl', 'enable', '--now', 'oracle');
-    const answers = ['client=other', 'part_of=forkd', 'data_dir=/var/lib/oracle', 'metrics=none'];
+    const answers = ['client=other', 'part_of=forkd', 'data_dir=/var/lib/oracle', 'metrics=none', 'rpc=none'];
+    // The join line has the type of a sentry.
+    if (!host.name.startsWith('sentry')) answers.push(`type=${host.name === 'validator' ? 'validator' : 'full'}`);
     return answers.map((answer) => `--answer oracle:${answer}`).join(' ');
   },
   async perform(run, kind, reach) {

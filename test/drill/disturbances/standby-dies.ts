@@ -1,0 +1,21 @@
+import { failOver } from '../run/fail-over.ts';
+import type { Disturbance } from '../run/scenario.ts';
+
+/** After an orderly failover the standby dies too, for long enough that somebody must be paged. */
+export const disturbance: Disturbance = {
+  moments: ['check'],
+  hits: 'host',
+  circumstances: [],
+  seconds: 130,
+  async begin(run) {
+    const { runtime, host } = run.fleet;
+    await failOver(run, runtime.stop);
+    await run.wait(130); // the pages for the failover must not count for what follows
+    const ends = [run.declare('impaired', 'standby'), run.declare('interrupted', 'standby')];
+    await host('standby').sh(runtime.failAndDisable);
+    return async () => {
+      await host('standby').sh(runtime.start);
+      for (const end of ends) end();
+    };
+  },
+};
