@@ -208,6 +208,21 @@ it('fails a node whose height is stuck while its chain grows', async () => {
   expect(await fixture.validationRow(id)).toMatchObject({ status: 'failed', codes: ['sync_stalled'] });
 });
 
+it.each([
+  [195, 'open'],
+  [160, 'failed'],
+])('a node that has not followed at 200 s a chain that resumed at %d s', async (resumedAt, status) => {
+  const chain = { chain_profile_id: `resumed-${resumedAt}` };
+  const ahead = { height: 20, height_grew_at: fixture.at(200), last_heartbeat_at: fixture.at(200) };
+  const other = await fixture.node({ ...chain, ...ahead, application_health: 'ok' });
+  await fixture.beats(other, 150, 200, (at) => ({ judged: { height: at < resumedAt ? 10 : 20 } }));
+  const node = await fixture.node({ ...chain, state: 'healthy' });
+  const id = await fixture.validation(node.nodeId);
+  await fixture.beats(node, 5, 200, (at) => ({ judged: at < resumedAt ? {} : { sync_status: 'stalled' } }));
+  await validator.run(fixture.at(200));
+  expect(await fixture.validationRow(id)).toMatchObject({ status });
+});
+
 it('never fails a node because its chain has halted', async () => {
   const still = { height: 10, height_grew_at: fixture.at(0), last_heartbeat_at: fixture.at(30) };
   await fixture.node({ ...still, application_health: 'ok' }); // the rollout has not touched it

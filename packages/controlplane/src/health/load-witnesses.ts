@@ -1,4 +1,5 @@
 import { medianOf } from '@hoodcloud/domain/health/agreement';
+import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import type { PeerHeights } from '@hoodcloud/domain/health/health-input';
 import { agreedHeight, type HeightWitness, type WitnessClock } from '@hoodcloud/domain/health/height-witnesses';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
@@ -65,9 +66,24 @@ export async function loadPeerHeights(
     select from rollout_nodes rn where rn.rollout_id = ${rolloutId} and rn.node_id = n.id and rn.attempt_count > 0)`);
   const untouchedHeight = agreedHeight(untouched, clock)?.height ?? null;
   const atHead = untouched.filter(({ height }) => height >= (untouchedHeight ?? 0));
+  const bestHeight = Math.max(ofAll.height, untouchedHeight ?? 0);
   return {
-    bestHeight: Math.max(ofAll.height, untouchedHeight ?? 0),
+    bestHeight,
+    earlierHeight: await loadHeightAt(db, chain, bestHeight, new Date(clock.now - STALL_TOLERANCE_MS)),
     untouchedHeight,
     untouchedGrewAt: medianOf(atHead.map(({ grewAt }) => grewAt)),
   };
+}
+
+/** The best height that some of the nodes which have now reached `reached` had reported by that time. */
+async function loadHeightAt(db: Db, chain: string, reached: number, at: Date): Promise<number | null> {
+  const { rows } = await sql<{ height: number | null }>`
+    select max(beat.height) as height
+      from (select id from nodes where chain_profile_id = ${chain} and height >= ${reached} and removed_at is null
+             order by id limit ${SAMPLE}) n,
+           lateral (select (h.judged ->> 'height')::float8 as height from node_heartbeats h
+                     where h.node_id = n.id and h.received_at <= ${at} order by h.received_at desc limit 1) beat`.execute(
+    db,
+  );
+  return rows[0]?.height ?? null;
 }

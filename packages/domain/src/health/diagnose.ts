@@ -4,7 +4,7 @@ import { isHalted } from './chain-height.ts';
 import { crashOf, graceEnd, silence } from './failed-criteria.ts';
 import { hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
-import { heightProgress } from './height-progress.ts';
+import { heightProgress, stoodStillLately } from './height-progress.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, startupDeadline } from './startup.ts';
 import type { Evidence } from './undo-rule.ts';
@@ -94,6 +94,9 @@ function byProgress(seen: Observation, last: HealthReading, until: number, input
   const noBlock = progress === 'growing' ? [] : [reason('waiting_for_block', { height: last.height ?? 'unknown' })];
   const halted: Diagnosis = { evidence: 'inconclusive', until, reasons: [...symptoms, ...noBlock] };
   if (stoodStillBefore(input)) return halted;
+  // What the halt of a chain has broken needs some time after its first new blocks.
+  const hasResumed = (progress === 'growing' || progress === 'undecided') && stoodStillLately(answered, input);
+  if (hasResumed && !shows(seen, 'stopped_signing')) return halted;
   if (shows(seen, ...STANDSTILL)) return WORSE;
   const proof = signingProof(answered, input);
   if (proof.kind === 'missed') return { ...WORSE, reasons: [...symptoms, proof.reason] };

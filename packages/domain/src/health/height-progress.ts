@@ -24,18 +24,21 @@ const RECENT_MS = 10_000;
 export function heightProgress(answered: readonly HealthReading[], input: HealthInput): HeightProgress {
   const { baseline, chain } = input;
   const last = answered.at(-1)?.receivedAt ?? input.now;
-  const missedMs = MISSED_BLOCKS * (baseline?.blockIntervalMs ?? chain.blockIntervalMs ?? 0);
   const grewAt = growthTimes(answered).at(-1);
-  if (grewAt !== undefined && last - grewAt < Math.max(RECENT_MS, missedMs)) return { kind: 'growing' };
+  if (grewAt !== undefined && last - grewAt < Math.max(RECENT_MS, missedMs(input))) return { kind: 'growing' };
 
   const stillSince = grewAt ?? answered[0]?.receivedAt ?? last;
-  const until = stillSince + Math.max(STALL_TOLERANCE_MS, missedMs, chain.maxBlockIntervalMs ?? 0);
+  const until = stillSince + toleranceMs(input);
   if (last < until) return { kind: 'undecided', until };
 
   const height = answered.findLast((reading) => reading.height !== null)?.height ?? 0;
   const peers = withReference(input.peers ?? null, answered);
   // Nodes of a halted chain may differ by the block that one of them has stored and the other has not.
-  if (peers && peers.bestHeight > height + 1) return { kind: 'stalled' };
+  if (peers && peers.bestHeight > height + 1) {
+    // After a halt, some node is the first to report a new block, and the others get their time to follow.
+    const isLeftBehind = earlierHeight(answered, input) > height + 1;
+    return isLeftBehind ? { kind: 'stalled' } : { kind: 'undecided', until: input.now + STALL_TOLERANCE_MS };
+  }
   // An untouched node that is itself still catching up shows nothing about the chain's head.
   if (peers?.untouchedGrewAt == null || (peers.untouchedHeight ?? 0) < height - 1) {
     const fellBehind = baseline?.synced === true && answered.at(-1)?.syncStatus === 'syncing';
@@ -43,6 +46,27 @@ export function heightProgress(answered: readonly HealthReading[], input: Health
   }
   const haltedAt = peers.untouchedGrewAt + (chain.maxBlockIntervalMs ?? STALL_TOLERANCE_MS);
   return input.now > haltedAt ? { kind: 'chain_halted' } : { kind: 'undecided', until: haltedAt + 1 };
+}
+
+function missedMs({ baseline, chain }: HealthInput): number {
+  return MISSED_BLOCKS * (baseline?.blockIntervalMs ?? chain.blockIntervalMs ?? 0);
+}
+
+function toleranceMs(input: HealthInput): number {
+  return Math.max(STALL_TOLERANCE_MS, missedMs(input), input.chain.maxBlockIntervalMs ?? 0);
+}
+
+/** The best height of the other nodes and the reference, `STALL_TOLERANCE_MS` ago. */
+function earlierHeight(answered: readonly HealthReading[], { peers, now }: HealthInput): number {
+  const then = answered.findLast(({ receivedAt }) => receivedAt <= now - STALL_TOLERANCE_MS);
+  return Math.max(peers?.earlierHeight ?? peers?.bestHeight ?? 0, then?.referenceHeight ?? 0);
+}
+
+/** Whether the height has been at a standstill at any time in the last minute. */
+export function stoodStillLately(answered: readonly HealthReading[], input: HealthInput): boolean {
+  const { now } = input;
+  const times = [answered[0]?.receivedAt ?? now, ...growthTimes(answered), now];
+  return times.some((end, index) => now - end < 60_000 && end - (times[index - 1] ?? end) >= toleranceMs(input));
 }
 
 /** Whether a node stays at one height while its reference is ahead. One block is the normal delay between two nodes. */

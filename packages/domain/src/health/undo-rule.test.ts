@@ -71,6 +71,33 @@ describe('a node whose host was cut off in its check', () => {
   });
 });
 
+describe('when a chain that halted during the check resumes', () => {
+  // Without a longest block interval, a halt keeps the check open.
+  const HALT = { chainHaltsAt: 10, chainResumesAt: 200, blockSeconds: 1, maxBlockSeconds: null };
+  const stuckUntil = (end) => (at) =>
+    at > 10 && at < end ? { height: 1_010, ...(at > 202 && { syncStatus: 'stalled' }) } : {};
+  const reference = (at) => ({ referenceHeight: 1_000 + Math.min(at, 10) + Math.max(0, at - 200) });
+
+  test.each([
+    ['other nodes report new blocks first', (end) => ({ after: { readingAt: stuckUntil(end) } })],
+    [
+      'its reference does',
+      (end) => ({ others: 'none', after: { readingAt: (at) => ({ ...reference(at), ...stuckUntil(end)(at) }) } }),
+    ],
+    [
+      "Docker's health check has yet to notice",
+      (end) => ({ after: until(end, { runtimeHealth: 'unhealthy' }), policy: { waitMs: 90_000 } }),
+    ],
+  ])('a node is not undone because %s', (_, scenario) => {
+    for (const end of [205, 210, 225]) expect(check({ ...HALT, ...scenario(end) }).verdict.kind).toBe('healthy');
+  });
+
+  test('a node that does not follow is undone', () => {
+    const checked = check({ ...HALT, after: { stallsAt: 10 } });
+    expect([outcome(checked), checked.at]).toEqual(['failed sync_stalled', 236]);
+  });
+});
+
 test('a probe that is too busy to answer for a few heartbeats is no hang', () => {
   const busy = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null };
   const after = { readingAt: (at) => (at > 50 && at < 70 ? busy : {}) };

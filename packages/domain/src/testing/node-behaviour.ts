@@ -1,4 +1,4 @@
-import { baselineOf } from '../health/baseline.ts';
+import { baselineOf, STALL_TOLERANCE_MS } from '../health/baseline.ts';
 import {
   DEFAULT_HEALTH_POLICY,
   type HealthPolicy,
@@ -97,7 +97,8 @@ function peersAt(scenario: Scenario, at: number, own: number): PeerHeights {
   let grewAt = at;
   while (chainHeight(scenario, grewAt - 1) === height) grewAt -= 1;
   if (scenario.others !== undefined) return { bestHeight: own, untouchedHeight: null, untouchedGrewAt: null };
-  return { bestHeight: height, untouchedHeight: height, untouchedGrewAt: START + grewAt * 1000 };
+  const earlierHeight = chainHeight(scenario, at - STALL_TOLERANCE_MS / 1000);
+  return { bestHeight: height, earlierHeight, untouchedHeight: height, untouchedGrewAt: START + grewAt * 1000 };
 }
 
 /** Simulates an upgrade heartbeat by heartbeat until its check passes or fails, or until `seconds` have passed. */
