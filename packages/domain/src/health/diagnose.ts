@@ -106,10 +106,23 @@ function byProgress(seen: Observation, last: HealthReading, until: number, input
   if (answered.some((one) => isCatchingUp(one) && now < one.receivedAt + policy.graceMs)) {
     return { evidence: 'progressing', until: input.commandEndedAt + policy.catchUpMs };
   }
+  if (progress === 'unexplained') return withoutWitness([...symptoms, ...noBlock], answered, input);
   // The chain's own record outweighs a readiness metric. CometBFT's, for one, leaves out the votes for nil.
-  const doesItsDuty = proof.kind === 'signed' && symptoms.every(({ code }) => code === 'not_ready');
-  if (!(doesItsDuty || shows(seen, ...SETTLING)) || progress === 'unexplained') return WORSE;
+  const mayDoItsDuty = proof.kind === 'signed' || progress === 'undecided';
+  if (!(shows(seen, ...SETTLING) || (mayDoItsDuty && symptoms.every(({ code }) => code === 'not_ready')))) return WORSE;
   // The height is decided by a later heartbeat.
   if (progress === 'undecided') return { evidence: 'inconclusive', until: now + policy.maxReadingAgeMs };
   return { evidence: 'progressing', until };
+}
+
+/** A node that was well at its last block may be on a halted chain, whose other operators then stop their nodes. */
+function withoutWitness(reasons: readonly Reason[], answered: readonly HealthReading[], input: HealthInput): Diagnosis {
+  const last = answered.at(-1);
+  if (!answered.some(({ height, applicationHealth }) => height === last?.height && applicationHealth === 'ok'))
+    return WORSE;
+  // If the chain does go on, a validator is on its way to jail.
+  const page = input.baseline?.signing?.mustSign
+    ? [reason('waiting_for_signature', { cause: 'it sees no new block' })]
+    : [];
+  return { evidence: 'inconclusive', reasons: [...reasons, ...page] };
 }

@@ -48,6 +48,11 @@ describe('a validator that signed before', () => {
     expect(outcome(upgrade(validator(missing(5, 90)), { cutOff: [10, 140] }))).toBe('healthy health_passed');
   });
 
+  test('stalls for its signature, which pages, when it loses its blocks and then its peers with no node to compare', () => {
+    const after = { readingAt: (at) => validator().readingAt(Math.min(at, 10)), stallsAt: 10, unhealthyFrom: 40 };
+    expect(outcome(upgrade(after, { others: 'none' }, 90))).toMatch(/^stalled .*waiting_for_signature/);
+  });
+
   test('fails at its first answer with another key', () => {
     const checked = upgrade(validator(notDue, { keys: { identity: 'BB', count: 1 }, standing: 'inactive' }));
     expect([outcome(checked), checked.at]).toEqual(['failed keys_changed', 1]);

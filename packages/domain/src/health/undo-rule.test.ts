@@ -98,6 +98,22 @@ describe('when a chain that halted during the check resumes', () => {
   });
 });
 
+describe('without an unchanged node to show that the chain has halted', () => {
+  test('a node that was well at the last block is not undone for what the halt does to it later', () => {
+    const stalls = (others, peersLeaveAt, symptom) => {
+      const readingAt = (at) => ({ ready: at < 12, ...(at >= peersLeaveAt && symptom) });
+      const scenario = { chainHaltsAt: 10, others, after: { readingAt }, policy: { checksReady: true } };
+      return check(scenario, 400).verdict.kind === 'stalled';
+    };
+    const symptoms = fc.constantFrom(NO_PEERS, { ...NO_PEERS, runtimeHealth: 'unhealthy' });
+    fc.assert(fc.property(fc.constantFrom('none', 'upgraded'), between(15, 200), symptoms, stalls), RUNS);
+  });
+
+  test('a release that never finds a peer or a block is undone', () => {
+    expect(check({ others: 'none', after: { stallsAt: 0, unhealthyFrom: 0 } }).verdict.kind).toBe('failed');
+  });
+});
+
 test('a probe that is too busy to answer for a few heartbeats is no hang', () => {
   const busy = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null };
   const after = { readingAt: (at) => (at > 50 && at < 70 ? busy : {}) };
