@@ -1,10 +1,7 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { programImage } from '@hoodcloud/testkit/chains/program-image';
-import { ensureSdkReleases } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
-import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { type Agenda, Campaign, worthRepeating } from './campaign/campaign.ts';
 import { loadCatalog, scenarioNamed } from './campaign/catalog.ts';
 import { EXPECTED_FAILURES } from './campaign/expected-failures.ts';
@@ -12,6 +9,7 @@ import { fixPackage } from './campaign/package.ts';
 import { calmScenarios } from './campaign/plan.ts';
 import { historiesIn, saveRun } from './campaign/records.ts';
 import { summaryOf, type Verdict, verdictOf } from './campaign/verdict.ts';
+import { loadForkd } from './lab/runtimes.ts';
 import { play } from './run/play.ts';
 import { nameOf } from './run/scenario.ts';
 
@@ -59,8 +57,7 @@ async function drill(): Promise<number> {
   const campaign = new Campaign(catalog, agenda, kind === 'named' ? [] : verdictsIn(folder));
   for (const verdict of campaign.verdicts) show(verdict);
 
-  const { path } = (await ensureSdkReleases(['v1'])).v1;
-  const forkd = { path, content: readFileSync(path), image: await programImage('forkd', path, FORKD_ON_HOST.home) };
+  const forkd = await loadForkd();
   const endMs = Date.now() + Number(values.minutes) * 60_000;
   const lane = async (): Promise<void> => {
     while (Date.now() < endMs) {

@@ -1,5 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { putHome } from '@hoodcloud/testkit/chains/cometbft-host';
 import type { Validator } from '@hoodcloud/testkit/chains/cometbft-network';
+import { programImage } from '@hoodcloud/testkit/chains/program-image';
+import { ensureSdkReleases } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { FORKD_ON_HOST, installForkd } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { startEngine } from '@hoodcloud/testkit/docker-lab/docker-host';
 import type { TestImage } from '@hoodcloud/testkit/docker-lab/image-push';
@@ -19,6 +22,11 @@ export interface Forkd {
   readonly path: string;
   readonly content: Buffer;
   readonly image: TestImage;
+}
+
+export async function loadForkd(): Promise<Forkd> {
+  const { path } = (await ensureSdkReleases(['v1'])).v1;
+  return { path, content: readFileSync(path), image: await programImage('forkd', path, home) };
 }
 
 /** What an operator does without the product. The strings are shell scripts for the node's host. */

@@ -1,7 +1,9 @@
 import { readFile } from 'node:fs/promises';
+import { parseDocument } from 'yaml';
 import { CHAIN } from '../lab/fleet.ts';
+import { SERVER_DATA } from '../lab/server.ts';
 import { PATCH_RELEASES } from '../run/releases.ts';
-import { HEALTH_WAIT } from '../run/run.ts';
+import { HEALTH_WAIT, type Run } from '../run/run.ts';
 import type { Operation } from '../run/scenario.ts';
 
 /** The chain has no second program, so a copy of `sleep` stands in for an oracle. */
@@ -27,6 +29,7 @@ export const operation: Operation = {
     return answers.map((answer) => `--answer oracle:${answer}`).join(' ');
   },
   async perform(run, kind, reach) {
+    await addToProfile(run);
     const oracle = run.fleet.site.publish(ORACLE, await readFile('/bin/sleep'), { Release: 'v0.1.1' });
     await run.must('hoodctl', 'upgrade', CHAIN, 'v0.1.1', '--component', ORACLE, ...oracle, '--store-only');
     await run.must(...(await run.release('v1.0.1', kind)), '--store-only');
@@ -48,3 +51,13 @@ export const operation: Operation = {
     });
   },
 };
+
+/** A program without a preset is not added to the profile when it joins. */
+async function addToProfile(run: Run): Promise<void> {
+  const { host } = run.fleet.server;
+  await run.must('hoodctl', 'chain', 'export', CHAIN, '/srv/chains', '--stored');
+  const profile = parseDocument(await host.readFile(`/srv/chains/${CHAIN}/profile.yaml`));
+  profile.addIn(['binaries'], { name: ORACLE });
+  await host.writeFile(`${SERVER_DATA}/chains/${CHAIN}/profile.yaml`, String(profile));
+  await run.wait(10); // the server reads its files every five seconds
+}

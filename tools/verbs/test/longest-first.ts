@@ -4,8 +4,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 /** The files that take longest in their tier, by the part of the name before the first dot. */
 const LONGEST = [
   ...['failover-systemd', 'failover-docker', 'sdk-good-upgrades', 'sdk-jailing'],
-  ...['sdk-forks', 'quorum', 'upgrade-from-release', 'sdk-fork', 'live-chain', 'controls'],
-  ...['sdk-signing', 'bad-input', 'faults', 'health'],
+  ...['sdk-forks', 'quorum', 'journeys', 'upgrade-from-release', 'sdk-fork', 'live-chain', 'controls'],
+  ...['sdk-signing', 'bad-input', 'one-pod', 'faults', 'health'],
   ...['docker-adapter', 'systemd-adapter'],
   ...['live-rollout', 'dashboard'],
   ...['host-by-host', 'rollout-group', 'engine-losses', 'group-controls', 'large-batch', 'rollout-commands'],

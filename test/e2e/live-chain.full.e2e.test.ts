@@ -11,7 +11,6 @@ import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { type CometbftBinary, ensureCometbftReleases } from '@hoodcloud/testkit/chains/cometbft-binaries';
 import { HeightWatcher } from '@hoodcloud/testkit/chains/height-watcher';
 import { createLab, type HostLab, hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
-import { longTest } from '@hoodcloud/testkit/long-test';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CHAIN, versionOf, writeCometbftChain } from './cometbft-chain-files.ts';
@@ -115,7 +114,7 @@ describe.skipIf(!hostsAvailable())('a live chain on four systemd hosts', () => {
     10 * MINUTE,
   );
 
-  longTest('rolls back to v0.38.17 from the backups on the hosts, without any download', async () => {
+  it('rolls back to v0.38.17 from the backups on the hosts, without any download', async () => {
     const asked = artifacts.requests.length;
     await plane.hoodctl.does('rollout', 'rollback', 'latest', '--reason', 'shown to work');
     await until('every node to be back', async () => (await plane.hoodctl.latestRollout()).status === 'rolled_back');
