@@ -15,4 +15,10 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /coordinated-restart|chain-halt/,
     shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
   },
+  {
+    why: 'A node that crashes after its health check opens only warnings, which no channel gets by default.',
+    fault: 'no-page',
+    where: /crashes-later/,
+    shownBy: 'systemd,config-change,crashes-later,cancel@check:first',
+  },
 ];
