@@ -210,12 +210,12 @@ it('fails a node whose height is stuck while its chain grows', async () => {
 
 it.each([
   [195, 'open'],
-  [160, 'failed'],
+  [70, 'failed'],
 ])('a node that has not followed at 200 s a chain that resumed at %d s', async (resumedAt, status) => {
   const chain = { chain_profile_id: `resumed-${resumedAt}` };
   const ahead = { height: 20, height_grew_at: fixture.at(200), last_heartbeat_at: fixture.at(200) };
   const other = await fixture.node({ ...chain, ...ahead, application_health: 'ok' });
-  await fixture.beats(other, 150, 200, (at) => ({ judged: { height: at < resumedAt ? 10 : 20 } }));
+  await fixture.beats(other, 50, 200, (at) => ({ judged: { height: at < resumedAt ? 10 : 20 } }));
   const node = await fixture.node({ ...chain, state: 'healthy' });
   const id = await fixture.validation(node.nodeId);
   await fixture.beats(node, 5, 200, (at) => ({ judged: at < resumedAt ? {} : { sync_status: 'stalled' } }));

@@ -1,6 +1,6 @@
 import { medianOf } from '@hoodcloud/domain/health/agreement';
-import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import type { PeerHeights } from '@hoodcloud/domain/health/health-input';
+import { FOLLOW_MS } from '@hoodcloud/domain/health/height-progress';
 import { agreedHeight, type HeightWitness, type WitnessClock } from '@hoodcloud/domain/health/height-witnesses';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { type RawBuilder, sql } from 'kysely';
@@ -67,9 +67,11 @@ export async function loadPeerHeights(
   const untouchedHeight = agreedHeight(untouched, clock)?.height ?? null;
   const atHead = untouched.filter(({ height }) => height >= (untouchedHeight ?? 0));
   const bestHeight = Math.max(ofAll.height, untouchedHeight ?? 0);
+  const earlierHeights: Record<number, number | null> = {};
+  for (const ms of FOLLOW_MS) earlierHeights[ms] = await loadHeightAt(db, chain, bestHeight, new Date(clock.now - ms));
   return {
     bestHeight,
-    earlierHeight: await loadHeightAt(db, chain, bestHeight, new Date(clock.now - STALL_TOLERANCE_MS)),
+    earlierHeights,
     untouchedHeight,
     untouchedGrewAt: medianOf(atHead.map(({ grewAt }) => grewAt)),
   };

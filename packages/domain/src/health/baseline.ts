@@ -8,6 +8,8 @@ import type { Baseline, HealthReading, SigningBaseline } from './health-input.ts
 const VOTES = 3;
 /** How long a node may stay at one height before it counts as stalled, unless its blocks are slower than that. */
 export const STALL_TOLERANCE_MS = 30_000;
+/** How long a node may need to find peers that were away for long, because it dials them with a back-off. */
+export const REDIAL_MS = 120_000;
 /** This many missed blocks are a stall. */
 export const MISSED_BLOCKS = 3;
 

@@ -1,10 +1,10 @@
 import { type Reason, type ReasonCode, reason } from '../reasons/reasons.ts';
-import { growthTimes } from './baseline.ts';
+import { growthTimes, REDIAL_MS } from './baseline.ts';
 import { isHalted } from './chain-height.ts';
 import { crashOf, graceEnd, silence } from './failed-criteria.ts';
 import { hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
-import { heightProgress, stoodStillLately } from './height-progress.ts';
+import { type HeightProgress, heightProgress, stoodStillLately } from './height-progress.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, startupDeadline } from './startup.ts';
 import type { Evidence } from './undo-rule.ts';
@@ -33,8 +33,8 @@ const CONSEQUENCES: readonly ReasonCode[] = ['not_ready', 'container_unhealthy',
 /** What only a halt can excuse. */
 const STANDSTILL: readonly ReasonCode[] = ['sync_stalled', 'stopped_signing'];
 const EXCUSABLE = [...SETTLING, ...CONSEQUENCES, ...STANDSTILL];
-/** A host that lost the control plane may have lost its peers too, and nodes dial those again with a back-off. */
-const REDIAL_MS = 120_000;
+/** On a slower chain, waiting to see whether it has halted would keep a bad release for too long. */
+const HALT_SHOWS_MS = 120_000;
 
 function shows({ symptoms }: Observation, ...codes: readonly ReasonCode[]): boolean {
   return symptoms.some(({ code }) => codes.includes(code));
@@ -61,6 +61,7 @@ export function diagnose(seen: Observation, input: HealthInput): Diagnosis {
   if (absent) return absent;
   if (seen.symptoms.some(({ code }) => !EXCUSABLE.includes(code))) return WORSE;
   const diagnosis = byProgress(seen, last, until, input);
+  // A host that has lost the control plane may have lost its peers too.
   const mayHaveBeenCutOff = input.reconnectedAt != null && input.now < input.reconnectedAt + REDIAL_MS;
   return diagnosis.evidence === 'worse' && mayHaveBeenCutOff
     ? { ...diagnosis, evidence: 'inconclusive', until }
@@ -90,7 +91,8 @@ function byProgress(seen: Observation, last: HealthReading, until: number, input
   const { symptoms, answered } = seen;
   const { policy, now } = input;
   const hasHeight = policy.checksHeight && last.height !== null;
-  const progress = hasHeight ? heightProgress(answered, input).kind : null;
+  const height = hasHeight ? heightProgress(answered, input) : null;
+  const progress = height?.kind ?? null;
   const noBlock = progress === 'growing' ? [] : [reason('waiting_for_block', { height: last.height ?? 'unknown' })];
   const halted: Diagnosis = { evidence: 'inconclusive', until, reasons: [...symptoms, ...noBlock] };
   if (stoodStillBefore(input)) return halted;
@@ -102,24 +104,32 @@ function byProgress(seen: Observation, last: HealthReading, until: number, input
   if (proof.kind === 'missed') return { ...WORSE, reasons: [...symptoms, proof.reason] };
   if (progress === 'chain_halted') return halted;
   if (progress === null || progress === 'stalled') return WORSE;
+  if (progress === 'unexplained') return withoutWitness([...symptoms, ...noBlock], input);
   // What depends on the node, such as a validator client, recovers a little after it has caught up.
   if (answered.some((one) => isCatchingUp(one) && now < one.receivedAt + policy.graceMs)) {
     return { evidence: 'progressing', until: input.commandEndedAt + policy.catchUpMs };
   }
-  if (progress === 'unexplained') return withoutWitness([...symptoms, ...noBlock], answered, input);
-  // The chain's own record outweighs a readiness metric. CometBFT's, for one, leaves out the votes for nil.
-  const mayDoItsDuty = proof.kind === 'signed' || progress === 'undecided';
-  if (!(shows(seen, ...SETTLING) || (mayDoItsDuty && symptoms.every(({ code }) => code === 'not_ready')))) return WORSE;
-  // The height is decided by a later heartbeat.
-  if (progress === 'undecided') return { evidence: 'inconclusive', until: now + policy.maxReadingAgeMs };
-  return { evidence: 'progressing', until };
+  return whileAtHead(seen, height, proof.kind === 'signed', until, input);
 }
 
-/** A node that was well at its last block may be on a halted chain, whose other operators then stop their nodes. */
-function withoutWitness(reasons: readonly Reason[], answered: readonly HealthReading[], input: HealthInput): Diagnosis {
-  const last = answered.at(-1);
-  if (!answered.some(({ height, applicationHealth }) => height === last?.height && applicationHealth === 'ok'))
-    return WORSE;
+function whileAtHead(
+  seen: Observation,
+  height: HeightProgress | null,
+  signs: boolean,
+  until: number,
+  { now, policy }: HealthInput,
+): Diagnosis {
+  // The chain's own record outweighs a readiness metric. CometBFT's, for one, leaves out the votes for nil.
+  const doesItsDuty = signs && seen.symptoms.every(({ code }) => code === 'not_ready');
+  const isExcused = doesItsDuty || shows(seen, ...SETTLING);
+  if (height?.kind !== 'undecided') return isExcused ? { evidence: 'progressing', until } : WORSE;
+  // The height is decided by a later heartbeat.
+  const waits = isExcused || height.until < now + HALT_SHOWS_MS;
+  return waits ? { evidence: 'inconclusive', until: now + policy.maxReadingAgeMs } : WORSE;
+}
+
+/** Nothing tells this node from one on a halted chain, whose other operators have stopped their nodes. */
+function withoutWitness(reasons: readonly Reason[], input: HealthInput): Diagnosis {
   // If the chain does go on, a validator is on its way to jail.
   const page = input.baseline?.signing?.mustSign
     ? [reason('waiting_for_signature', { cause: 'it sees no new block' })]

@@ -95,8 +95,8 @@ export interface HealthCriterion {
 /** What the chain's other nodes report now. */
 export interface PeerHeights {
   readonly bestHeight: number;
-  /** Where the nodes at that height were `STALL_TOLERANCE_MS` ago; null if that is not known. */
-  readonly earlierHeight?: number | null;
+  /** Where the nodes at that height were, by each of the times ago in `FOLLOW_MS`; null if that is not known. */
+  readonly earlierHeights?: Readonly<Record<number, number | null>>;
   /** The best height among those that this rollout has not changed; null when there are none. */
   readonly untouchedHeight: number | null;
   /** When one of these last grew. */

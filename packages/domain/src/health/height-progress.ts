@@ -1,4 +1,4 @@
-import { growthTimes, MISSED_BLOCKS, STALL_TOLERANCE_MS } from './baseline.ts';
+import { growthTimes, MISSED_BLOCKS, REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
 import type { NodeHeight } from './chain-height.ts';
 import type { HealthInput, HealthReading, PeerHeights } from './health-input.ts';
 
@@ -19,6 +19,8 @@ export type HeightProgress =
 
 /** A node that made a few blocks and then stopped must not pass, so growth has to be this recent. */
 const RECENT_MS = 10_000;
+/** How long a node has to follow the others after a short standstill, and after a long one. */
+export const FOLLOW_MS = [STALL_TOLERANCE_MS, REDIAL_MS] as const;
 
 /** @param answered the readings of the current process from its first answer on, oldest first; at least one */
 export function heightProgress(answered: readonly HealthReading[], input: HealthInput): HeightProgress {
@@ -36,16 +38,24 @@ export function heightProgress(answered: readonly HealthReading[], input: Health
   // Nodes of a halted chain may differ by the block that one of them has stored and the other has not.
   if (peers && peers.bestHeight > height + 1) {
     // After a halt, some node is the first to report a new block, and the others get their time to follow.
-    const isLeftBehind = earlierHeight(answered, input) > height + 1;
+    const followMs = FOLLOW_MS.findLast((ms) => ms < last - stillSince) ?? FOLLOW_MS[0];
+    const isLeftBehind = earlierHeight(answered, followMs, input) > height + 1;
     return isLeftBehind ? { kind: 'stalled' } : { kind: 'undecided', until: input.now + STALL_TOLERANCE_MS };
   }
   // An untouched node that is itself still catching up shows nothing about the chain's head.
   if (peers?.untouchedGrewAt == null || (peers.untouchedHeight ?? 0) < height - 1) {
-    const fellBehind = baseline?.synced === true && answered.at(-1)?.syncStatus === 'syncing';
+    const fellBehind = baseline?.synced === true && knowsItIsBehind(answered, last);
     return { kind: fellBehind ? 'stalled' : 'unexplained' };
   }
   const haltedAt = peers.untouchedGrewAt + (chain.maxBlockIntervalMs ?? STALL_TOLERANCE_MS);
   return input.now > haltedAt ? { kind: 'chain_halted' } : { kind: 'undecided', until: haltedAt + 1 };
+}
+
+/** A node without peers says that it is syncing too, and goes on for a moment after it has found one. */
+function knowsItIsBehind(answered: readonly HealthReading[], lastAt: number): boolean {
+  return answered
+    .filter(({ receivedAt }) => receivedAt > lastAt - STALL_TOLERANCE_MS)
+    .every(({ syncStatus, applicationHealth }) => syncStatus === 'syncing' && applicationHealth !== 'degraded');
 }
 
 function missedMs({ baseline, chain }: HealthInput): number {
@@ -56,17 +66,21 @@ function toleranceMs(input: HealthInput): number {
   return Math.max(STALL_TOLERANCE_MS, missedMs(input), input.chain.maxBlockIntervalMs ?? 0);
 }
 
-/** The best height of the other nodes and the reference, `STALL_TOLERANCE_MS` ago. */
-function earlierHeight(answered: readonly HealthReading[], { peers, now }: HealthInput): number {
-  const then = answered.findLast(({ receivedAt }) => receivedAt <= now - STALL_TOLERANCE_MS);
-  return Math.max(peers?.earlierHeight ?? peers?.bestHeight ?? 0, then?.referenceHeight ?? 0);
+/** The best height of the other nodes and the reference, some time ago. */
+function earlierHeight(answered: readonly HealthReading[], agoMs: number, { peers, now }: HealthInput): number {
+  const then = answered.findLast(({ receivedAt }) => receivedAt <= now - agoMs);
+  return Math.max(peers?.earlierHeights?.[agoMs] ?? peers?.bestHeight ?? 0, then?.referenceHeight ?? 0);
 }
 
-/** Whether the height has been at a standstill at any time in the last minute. */
+/** Whether the height has been at a standstill for long, or has just left one: half of its length ago, or a minute. */
 export function stoodStillLately(answered: readonly HealthReading[], input: HealthInput): boolean {
   const { now } = input;
-  const times = [answered[0]?.receivedAt ?? now, ...growthTimes(answered), now];
-  return times.some((end, index) => now - end < 60_000 && end - (times[index - 1] ?? end) >= toleranceMs(input));
+  const times = [answered[0]?.receivedAt ?? now, ...growthTimes(answered)];
+  const hasJustEnded = (end: number, index: number): boolean => {
+    const stillMs = end - (times[index - 1] ?? end);
+    return stillMs >= Math.max(RECENT_MS, missedMs(input)) && now - end < Math.min(stillMs / 2, 60_000);
+  };
+  return now - (times.at(-1) ?? now) >= toleranceMs(input) || times.some(hasJustEnded);
 }
 
 /** Whether a node stays at one height while its reference is ahead. One block is the normal delay between two nodes. */

@@ -94,11 +94,11 @@ describe('when a chain that halted during the check resumes', () => {
 
   test('a node that does not follow is undone', () => {
     const checked = check({ ...HALT, after: { stallsAt: 10 } });
-    expect([outcome(checked), checked.at]).toEqual(['failed sync_stalled', 236]);
+    expect([outcome(checked), checked.at]).toEqual(['failed sync_stalled', 326]);
   });
 });
 
-describe('without an unchanged node to show that the chain has halted', () => {
+describe('on a halted chain, even without an unchanged node to show that', () => {
   test('a node that was well at the last block is not undone for what the halt does to it later', () => {
     const stalls = (others, peersLeaveAt, symptom) => {
       const readingAt = (at) => ({ ready: at < 12, ...(at >= peersLeaveAt && symptom) });
@@ -109,9 +109,47 @@ describe('without an unchanged node to show that the chain has halted', () => {
     fc.assert(fc.property(fc.constantFrom('none', 'upgraded'), between(15, 200), symptoms, stalls), RUNS);
   });
 
-  test('a release that never finds a peer or a block is undone', () => {
-    expect(check({ others: 'none', after: { stallsAt: 0, unhealthyFrom: 0 } }).verdict.kind).toBe('failed');
+  test('a node that starts into the halt, and finds no peer until after its end, passes', () => {
+    const passes = (others, syncStatus, end, search) => {
+      const alone = (at) => ({ height: 1_000, syncStatus, ...(at < end + search && NO_PEERS) });
+      const after = { readingAt: (at) => (at < end + search + 10 ? alone(at) : {}) };
+      return check({ chainHaltsAt: 0, chainResumesAt: end, others, after }).verdict.kind === 'healthy';
+    };
+    const [others, sync] = [fc.constantFrom('none', 'upgraded', undefined), fc.constantFrom('synced', 'syncing')];
+    fc.assert(fc.property(others, sync, between(100, 400), between(0, 100), passes), RUNS);
   });
+
+  test("Docker's health check does not fail a node before its height has shown whether the chain has halted", () => {
+    const after = { readingAt: (at) => (at > 45 ? { runtimeHealth: 'unhealthy' } : {}) };
+    expect(check({ chainHaltsAt: 30, others: 'upgraded', after }, 200).verdict.kind).toBe('stalled');
+  });
+});
+
+test('no halt of the chain undoes a good release, whenever it begins and whenever the peers leave', () => {
+  const halts = fc.record({
+    from: between(-100, 70),
+    length: between(1, 400),
+    peersStay: between(0, 200),
+    others: fc.constantFrom('none', 'upgraded', undefined),
+    waitMs: fc.constantFrom(10_000, 60_000),
+    maxBlockSeconds: fc.constantFrom(60, null),
+  });
+  const outcomeOf = ({ from, length, peersStay, waitMs, ...around }) => {
+    const [left, end] = [from + peersStay, from + length];
+    const followsAt = end + (left < end ? Math.min(100, 5 + (end - left) / 5) : 2);
+    const readingAt = (at) => {
+      if (at < from || at >= followsAt) return { ready: true };
+      const isBehind = at > end + 4 && at > from + 60 && around.others === undefined;
+      const syncStatus = isBehind ? 'stalled' : left < 0 ? 'syncing' : 'synced';
+      return { height: 1_000 + Math.floor(from / 2), ready: from > 0, syncStatus, ...(at >= left && NO_PEERS) };
+    };
+    const scenario = { ...around, chainHaltsAt: from, chainResumesAt: end, after: { readingAt } };
+    return outcome(check({ ...scenario, policy: { waitMs, checksReady: true } }));
+  };
+  fc.assert(
+    fc.property(halts, (halt) => void expect(outcomeOf(halt)).toMatch(/^healthy/)),
+    { ...RUNS, numRuns: 600 },
+  );
 });
 
 test('a probe that is too busy to answer for a few heartbeats is no hang', () => {

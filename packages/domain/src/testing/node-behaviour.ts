@@ -1,4 +1,4 @@
-import { baselineOf, STALL_TOLERANCE_MS } from '../health/baseline.ts';
+import { baselineOf } from '../health/baseline.ts';
 import {
   DEFAULT_HEALTH_POLICY,
   type HealthPolicy,
@@ -6,6 +6,7 @@ import {
   type PeerHeights,
 } from '../health/health-input.ts';
 import { evaluateHealth, type HealthVerdict } from '../health/health-verdict.ts';
+import { FOLLOW_MS } from '../health/height-progress.ts';
 import { aChain } from './snapshot-builder.ts';
 
 /** For tests: how a release behaves. Times are seconds since it was started. */
@@ -97,8 +98,8 @@ function peersAt(scenario: Scenario, at: number, own: number): PeerHeights {
   let grewAt = at;
   while (chainHeight(scenario, grewAt - 1) === height) grewAt -= 1;
   if (scenario.others !== undefined) return { bestHeight: own, untouchedHeight: null, untouchedGrewAt: null };
-  const earlierHeight = chainHeight(scenario, at - STALL_TOLERANCE_MS / 1000);
-  return { bestHeight: height, earlierHeight, untouchedHeight: height, untouchedGrewAt: START + grewAt * 1000 };
+  const earlierHeights = Object.fromEntries(FOLLOW_MS.map((ms) => [ms, chainHeight(scenario, at - ms / 1000)]));
+  return { bestHeight: height, earlierHeights, untouchedHeight: height, untouchedGrewAt: START + grewAt * 1000 };
 }
 
 /** Simulates an upgrade heartbeat by heartbeat until its check passes or fails, or until `seconds` have passed. */
