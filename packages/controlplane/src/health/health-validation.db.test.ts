@@ -70,7 +70,7 @@ it.each([
   const { node, id } = await upgradedNode();
   const attempt = fixture.db.updateTable('rollout_nodes').where('node_id', '=', node.nodeId);
   await attempt.set({ started_at: fixture.at(startedAt) }).execute();
-  await fixture.beats(node, 5, 90, () => ({ judged: { ready: false } }));
+  await fixture.beats(node, 5, 90, (at) => ({ judged: { ready: false, height: at } }));
   await validatorFor(chainHealth({ ready_expression: 'true' })).run(fixture.at(91));
   expect(await fixture.validationRow(id)).toMatchObject({ status });
 });
@@ -241,7 +241,7 @@ it.each([
   validator = validatorFor(chainHealth({ ready_expression: 'metrics.signed > 0' }));
   const { node, id } = await upgradedNode();
   await fixture.chainHeight(50, 30);
-  await fixture.beats(node, 5, 30, () => ({ judged: { ready } }));
+  await fixture.beats(node, 5, 30, (at) => ({ judged: { ready, height: at } }));
   await validator.run(fixture.at(31));
   expect(await fixture.validationRow(id)).toMatchObject({ status, codes });
 });
