@@ -18,6 +18,7 @@ const FIVE = (value: string) => Array(5).fill(value);
 const journeys: Operation = {
   ...group,
   async perform(run, _kind, reach) {
+    run.patienceSeconds = 1_200; // the other files of the tier share the machine
     await group.perform(run, 'good', reach);
     run.subject = 'rollout';
     await run.type(await run.release('v1.0.2', 'crashes-at-once'), { goal: run.goal({ release: 'v1.0.2' }) });

@@ -11,8 +11,6 @@ const LOOK_MS = 500;
 const LISTEN_MS = 3_000;
 /** The one setting that is not the default. */
 export const HEALTH_WAIT = ['--health-wait', '10s'];
-/** How long the operator watches a command before turning to the manual. */
-export const PATIENCE_SECONDS = 420;
 
 /** A fleet under observation, and the hands of its operator. */
 export class Run {
@@ -22,6 +20,8 @@ export class Run {
   forkFlags: readonly string[] = [];
   /** The `hoodctl` command that controls the operation. */
   subject: 'rollout' | 'group' = 'rollout';
+  /** How long the operator watches a command before turning to the manual. */
+  patienceSeconds = 420;
   readonly #startedMs = performance.now();
   readonly #ended = new AbortController();
   #said: Said | null = null;
@@ -95,7 +95,13 @@ export class Run {
   ): Promise<{ exitCode: number; output: string }> {
     const text = words.join(' ').replace(/ --(release-url|checksum|image) \S+/g, '');
     this.note(text);
-    const { code, stdout } = await host.exec('sh', '-lc', `exec timeout ${PATIENCE_SECONDS} "$@" 2>&1`, 'sh', ...words);
+    const { code, stdout } = await host.exec(
+      'sh',
+      '-lc',
+      `exec timeout ${this.patienceSeconds} "$@" 2>&1`,
+      'sh',
+      ...words,
+    );
     const result = { exitCode: code, output: stdout };
     this.history.deeds.push({ at: this.now, text, ...result, ...claims });
     return result;
