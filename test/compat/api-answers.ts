@@ -11,6 +11,7 @@ const LIVE = new Set([
   ...['last_heartbeat_at', 'last_used_at', 'clock_skew_ms', 'memory_bytes'],
   'next_after', // may grow with new events, which `lostAnswers` checks
   ...['height', 'best_height', 'height_grew_at', 'best', 'left', 'eta', 'until'],
+  ...['height_confirmed', 'lag_blocks'], // measured again with every new block
   ...['chain_height', 'current_height', 'expected_at'],
 ]);
 
