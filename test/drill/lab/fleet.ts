@@ -24,6 +24,8 @@ export interface FleetOptions {
   readonly forkd: Forkd;
   /** Where npm has installed the package. */
   readonly prefix: string;
+  /** As CometBFT advises. A node that reaches its peer again while that one is stopping may never dial it afterwards. */
+  readonly dialsBothWays: boolean;
   /** Runs on each of our hosts before it joins. @returns further flags for the join line */
   readonly equip: (host: Host) => Promise<string>;
   readonly onNotification: (type: string) => void;
@@ -63,7 +65,7 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
   const places = hosts.map(({ name, ip }) => ({
     ...{ name, host: ip, ...DEFAULT_PORTS },
     ...(OTHERS.includes(name) ? { stake: 500_000_000 } : { follower: name !== 'validator' }),
-    peers: ['validator', 'standby'].includes(name) ? SENTRIES : OTHERS.filter((other) => other !== name),
+    peers: peersOf(name, options.dialsBothWays),
   }));
   const [server, network] = await Promise.all([
     installServer(lab, options.prefix, site, webhooks.url),
@@ -95,4 +97,11 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
     host,
     addSpare: () => add(SPARE),
   };
+}
+
+function peersOf(name: string, bothWays: boolean): string[] {
+  const upstreamOf = (node: string): string[] => (['validator', 'standby'].includes(node) ? SENTRIES : OTHERS);
+  return [...OTHERS, ...OURS].filter(
+    (other) => other !== name && (upstreamOf(name).includes(other) || (bothWays && upstreamOf(other).includes(name))),
+  );
 }

@@ -42,6 +42,8 @@ export const operation: Operation = {
       `${ORACLE}=v0.1.1`,
       'forkd=v1.0.1',
       '--host-by-host',
+      '--batch-size',
+      '2',
       '--policy',
       'manual',
     ];
