@@ -155,10 +155,13 @@ export class CrashLane {
     const upgrade = await this.#command('UPGRADE', to);
     const harmed = cell.release === 'recalled' ? await this.#recall(upgrade, to) : upgrade;
     let atBoot: CrashOutcome['atBoot'] = null;
+    const pid = await this.#pidAtPoint(harmed);
+    // The middle of a step is an estimate. After a slow first run, it can lie beyond the whole swap.
+    const runsNew = (await this.#crash.instances()).some(({ executable }) => executable === to.executable);
     await harm({
       crash: this.#crash,
       gateway: this.#gateway,
-      pid: await this.#pidAtPoint(harmed),
+      pid,
       attemptId: harmed.attemptId,
       hasEnded: async () => (await this.#row(harmed.commandId)).ended_at !== null,
       atBoot: async () => {
@@ -178,7 +181,7 @@ export class CrashLane {
       seconds: (performance.now() - began) / 1000,
       log: join(this.#ground.logs, `${nameOf(cell)}.log`),
     };
-    const violations = [...this.#evaluate(cell, outcome), ...(await this.#judgeHost())];
+    const violations = [...this.#evaluate(cell, outcome, runsNew), ...(await this.#judgeHost())];
     if (violations.length > 0) await this.#keepLog(outcome.log, violations, upgrade, since);
     return { ...outcome, violations };
   }
@@ -205,7 +208,11 @@ export class CrashLane {
   }
 
   /** Checks that the reported outcome fits the fault. */
-  #evaluate({ fault, release, point }: CrashCell, outcome: Omit<CrashOutcome, 'violations'>): string[] {
+  #evaluate(
+    { fault, release, point }: CrashCell,
+    outcome: Omit<CrashOutcome, 'violations'>,
+    runsNew: boolean,
+  ): string[] {
     const { reported, stops, atBoot } = outcome;
     // A full disk stays full until the result is in, so only a read-only one may delay the rollback.
     const undone = fault === 'read_only' ? ['rolled_back', FINISHED_LATER] : ['rolled_back'];
@@ -215,7 +222,8 @@ export class CrashLane {
     const found = endings.includes(reported) ? [] : [`it was reported as ${reported}`];
     const wanted = release === 'recalled' ? 2 : 1;
     // A disk fault may make the agent roll back a new version that already runs.
-    const most = release === 'good' && reported !== 'completed' && MAY_RUN_NEW.test(point) ? wanted + 1 : wanted;
+    const most =
+      release === 'good' && reported !== 'completed' && (runsNew || MAY_RUN_NEW.test(point)) ? wanted + 1 : wanted;
     // The power may fail before the service is asked to stop, and the hold then keeps it from starting.
     const least = fault === 'power_lost' && atBoot === 'down' && mayLieInStop(release, point) ? wanted - 1 : wanted;
     if (goesOn ? stops < least || stops > wanted : stops > most)
