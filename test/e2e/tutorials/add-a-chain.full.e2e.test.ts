@@ -70,7 +70,7 @@ describe.skipIf(!hostsAvailable())('the tutorial "Add a chain"', () => {
     await joinAs(trial, 'mychain', { endpoints: { rpc: { url: trial.validator.rpcUrl } } });
     // The node has one peer, which is enough for the preset but not for the page's rule.
     await reader.untilNode('trial-1', 'degraded');
-    expect(await reader.types('node show')).toContain('comet_peers');
+    expect(await reader.types('node show')).toContain('metrics.comet_peers >= 3, where comet_peers is 1');
     await reader.saves('mychain/profile.yaml', { '>= 3': '>= 1\n  health_wait_seconds: 5' });
     await reader.untilNode('trial-1', 'healthy');
     await reader.types('chain export');

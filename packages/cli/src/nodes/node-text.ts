@@ -39,7 +39,7 @@ export function renderNodes(nodes: readonly NodeView[], now: Date): string {
   );
 }
 
-export function renderNode(node: NodeView & Partial<Pick<NodeDetail, 'why' | 'readings'>>, now: Date): string {
+export function renderNode(node: NodeView & Partial<NodeDetail>, now: Date): string {
   const head = renderPairs([
     ['Node', `${node.name} (${node.id})`],
     ['Chain', `${node.chain_profile_id} (${node.node_type})`],

@@ -44,12 +44,13 @@ function probeProblem(name: string, error: string): { label: string; text: strin
   return { label: `${name} ${NOT_CHECKED}`, text: `${name} cannot be checked: ${error.replace(UNCHECKED, '')}.` };
 }
 
-/** `ok, synced`, followed by what that does not cover. */
-export function nodeHealthText(node: NodeView): string {
+/** `ok, synced`, followed by the rules that fail and what is not covered. */
+export function nodeHealthText(node: NodeView & Pick<NodeDetail, 'unmet_rules'>): string {
   const unchecked = componentProblems(node)
     .map(({ label }) => label)
     .filter((label) => label.endsWith(NOT_CHECKED));
-  const notes = !node.online && node.last_heartbeat_at ? ['when last seen', ...unchecked] : unchecked;
+  const unmet = (node.unmet_rules ?? []).map((rule) => `needs ${rule}`);
+  const notes = [...(!node.online && node.last_heartbeat_at ? ['when last seen'] : unmet), ...unchecked];
   return `${node.application_health}, ${node.sync_status}${notes.length > 0 ? ` (${notes.join(', ')})` : ''}`;
 }
 

@@ -218,6 +218,10 @@ export const nodeDetailSchema = nodeSchema
       )
       .optional()
       .describe('What the last heartbeat shows of each component. Empty while the node is offline.'),
+    unmet_rules: z
+      .array(z.string())
+      .optional()
+      .describe('Each `healthy_expression` that is false at the last heartbeat, with the values that it read.'),
     why: z.array(reasonSchema).describe('The reasons for its current state, most important first. Never empty.'),
   })
   .meta({ id: 'NodeDetail' });

@@ -199,10 +199,12 @@ function unprobedMark(component: EvaluatedComponent): Pick<ComponentEvaluation, 
 function worstOf(all: readonly ComponentEvaluation[]): Omit<ComponentEvaluation, 'height'> {
   const readiness = all.flatMap(({ ready }) => ready ?? []);
   const errors = [...new Set(all.flatMap(({ error }) => error ?? []))];
+  const unmet = [...new Set(all.flatMap((one) => one.unmet ?? []))];
   return {
     application_health: WORST_HEALTH.find((one) => all.some((it) => it.application_health === one)) ?? 'unknown',
     sync_status: WORST_SYNC.find((one) => all.some((it) => it.sync_status === one)) ?? 'unknown',
     ready: readiness.length === 0 ? null : readiness.every(Boolean),
+    ...(unmet.length > 0 && { unmet }),
     ...(errors.length > 0 && { error: errors.join('; ') }),
   };
 }

@@ -23,6 +23,8 @@ export interface ComponentEvaluation {
   readonly ready: boolean | null;
   /** How many blocks its reference endpoint is ahead; absent if it has none, or is not behind. */
   readonly behind?: number;
+  /** Each `healthy_expression` that is false, with the values that it read; absent if there is none. */
+  readonly unmet?: readonly string[];
   /** Why part of the result is unknown; absent when everything is known. */
   readonly error?: string;
   /** Why the component cannot be checked. If it is set, the other fields are those of its node. */
@@ -81,11 +83,22 @@ export function compileComponentEvaluator(rules: ComponentHealthRules): Componen
         sync_status: isSynced === null ? 'unknown' : isSynced && behind <= maxLag ? 'synced' : 'syncing',
         height,
         ready: isReady,
+        ...(isHealthy === false && { unmet: [withValues(rules.healthy_expression, healthy, metrics)] }),
         ...(behind > 0 && { behind }),
         ...(causes.size > 0 && { error: [...causes].join('; ') }),
       };
     },
   };
+}
+
+/** Such as `metrics.peers >= 3, where peers is 1`. */
+function withValues(source: string, { selectors }: HealthExpression, metrics: MetricValues): string {
+  const values = selectors.flatMap((selector) => {
+    const [only, ...others] = selectSeries(metrics, selector);
+    return only === undefined || others.length > 0 ? [] : `${selector} is ${only.value}`;
+  });
+  const rule = source.trim().replace(/\s+/g, ' ');
+  return (values.length === 0 ? rule : `${rule}, where ${values.join(' and ')}`).slice(0, MAX_CAUSE_LENGTH);
 }
 
 function unknownCauses(

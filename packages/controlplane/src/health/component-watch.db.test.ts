@@ -2,6 +2,7 @@ import { create } from '@bufbuild/protobuf';
 import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
+import { latestReadings } from '../nodes/node-metrics.ts';
 import { findNode } from '../nodes/node-read-model.ts';
 import { chainHealth, HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
@@ -71,6 +72,13 @@ it('a lone node is syncing while it is behind its reference, and stalled once it
   await fixture.db.updateTable('nodes').set({ height_grew_at: fixture.zero }).where('id', '=', nodeId).execute();
   expect((await report({ referenceHeight: 6n })).sync_status).toBe('synced');
   expect((await report({ referenceHeight: 7n })).sync_status).toBe('stalled');
+});
+
+it('names the rule that a degraded node fails, until it holds again', async () => {
+  const { report } = await watchedNode();
+  const unmet = async (over = {}) => (await latestReadings(fixture.db, await report(over))).unmet_rules;
+  expect(await unmet({ metrics: [{ name: 'height', value: 0 }] })).toEqual(['metrics.height > 0, where height is 0']);
+  expect(await unmet()).toEqual([]);
 });
 
 it('shows why a reading is unknown', async () => {

@@ -11,6 +11,7 @@ const MOST_INTERVALS = 120;
 const SHORTEST_INTERVAL_MS = 15_000;
 
 type Readings = NonNullable<NodeDetail['readings']>;
+type LatestReadings = Pick<NodeDetail, 'readings' | 'unmet_rules'>;
 
 /** Of the stored heartbeat `h`. */
 const READINGS = sql`(
@@ -49,15 +50,15 @@ export async function lagsOf(db: Db, nodeIds: readonly string[], now: Date): Pro
   return new Map(rows.map(({ id, lag }) => [id, lag]));
 }
 
-/** Peers and memory of each component at the last heartbeat; nothing for an offline node. */
-export async function latestReadings(db: Db, { id, online }: NodeView): Promise<Readings> {
-  if (!online) return [];
-  const { rows } = await sql<{ readings: Readings }>`
-    select ${READINGS} as readings
-      from (select components from node_heartbeats where node_id = ${id} order by received_at desc limit 1) h`.execute(
-    db,
-  );
-  return rows[0]?.readings ?? [];
+/** Peers, memory and unmet health rules at the last heartbeat; nothing for an offline node. */
+export async function latestReadings(db: Db, { id, online }: NodeView): Promise<LatestReadings> {
+  const none = { readings: [], unmet_rules: [] };
+  if (!online) return none;
+  const { rows } = await sql<LatestReadings>`
+    select ${READINGS} as readings, coalesce(h.judged -> 'unmet', '[]') as unmet_rules
+      from (select components, judged from node_heartbeats
+             where node_id = ${id} order by received_at desc limit 1) h`.execute(db);
+  return rows[0] ?? none;
 }
 
 /** A node's recent past, from the heartbeats that retention has kept. It takes one index lookup for each interval. */

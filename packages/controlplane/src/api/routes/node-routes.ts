@@ -105,7 +105,7 @@ export function nodeRoutes(api: FastifyInstance, db: Database, chains: ChainFile
     response: { 200: nodeDetailSchema },
     handler: async ({ params }) => {
       const node = await nodeById(db, params.id);
-      return { ...node, readings: await latestReadings(db, node), why: await explainNodeNow(db, chains, node) };
+      return { ...node, ...(await latestReadings(db, node)), why: await explainNodeNow(db, chains, node) };
     },
   });
   route(api, 'POST', '/nodes/:id/join-token', {
