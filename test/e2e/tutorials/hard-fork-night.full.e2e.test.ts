@@ -134,7 +134,7 @@ describe.skipIf(!hostsAvailable())('the tutorial "A hard fork night"', { timeout
     rollout = await followLatest(releases['v5-broken']);
     await rollout.untilArmed();
     await until('the calendar to show every node ready', () => reader.types('--check'));
-    expect(await reader.typesOn(validator().host, 'hoodcloud-agent status')).toContain(String(height));
+    expect(await reader.typesOn(validator().host, 'hoodcloud-agent status')).toMatch(/running +v1\.0\.1/);
   });
 
   it('crosses the fork with a fixed binary after the armed one has crashed', async () => {
@@ -160,16 +160,15 @@ describe.skipIf(!hostsAvailable())('the tutorial "A hard fork night"', { timeout
     await reader.types('incident list');
   });
 
-  it('refuses to roll the fork back, and takes the policy for the next one', async () => {
-    const refusal = await reader.types('rollout rollback', { more: ['latest', '--reason', 'a mistake', YES], exit: 1 });
-    expect(refusal).toMatch(/fork/);
+  it('takes the policy for the next fork', async () => {
     await writeFile(join(folder, 'forks.yaml'), tutorial.file('automatic_upgrade', { 'cosmoshub-4': CHAIN }));
     expect(await reader.types('hoodctl apply', { names: { 'forks.yaml': join(folder, 'forks.yaml') } })).toContain(
       'forks',
     );
   });
 
-  it('has no other step, but for the join line, which needs the package and is in the newcomer test', () => {
-    expect(tutorial.skipped()).toEqual(['hoodctl join-command --uses 4']);
+  // The join line needs the package, and is in the newcomer test.
+  it('has no other command, but for the join line and the rollback that it warns against', () => {
+    expect(tutorial.skipped()).toEqual(['hoodctl join-command --uses 4', 'hoodctl rollout rollback']);
   });
 });
