@@ -4,7 +4,7 @@ import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { updateGroupProgress } from '../rollout-groups/group-progress.ts';
 import { sweep } from '../temporal/temporal-sweep.ts';
-import { groupWorkflowId } from './workflow-ids.ts';
+import { groupWorkflowId, rolloutWorkflowId } from './workflow-ids.ts';
 
 let lab: RolloutLab;
 let groups: GroupLab;
@@ -117,4 +117,17 @@ describe('losses', () => {
     await groups.until(groupId, 'completed');
     expect(await groups.upgrades(groupId)).toHaveLength(4);
   });
+});
+
+it('Temporal gives a starved worker a minute for a task of each workflow that takes controls', async () => {
+  const alone = await lab.scene(1);
+  await lab.start(alone.rolloutId);
+  await lab.until(alone.rolloutId, 'completed');
+  const { groupId } = await groups.companionsTurn('manual', () => ({ outcome: 'completed' }));
+  await groups.until(groupId, 'completed');
+  const [child] = await groups.rollouts(groupId);
+  for (const id of [rolloutWorkflowId(alone.rolloutId), groupWorkflowId(groupId), rolloutWorkflowId(child.id)]) {
+    const { raw } = await lab.client.workflow.getHandle(id).describe();
+    expect.soft(Number(raw.executionConfig.defaultWorkflowTaskTimeout.seconds), id).toBe(60);
+  }
 });
