@@ -14,7 +14,7 @@ const FOR_DEVELOPERS = /^(CONTRIBUTING|docs\/(testing|drills|checklists|architec
 const NOT_OURS = {
   scripts: '--exit --report --arch --upgrade-agent --even-if-armed --stand-in',
   docker: '--rm --env-file --user',
-  cosmos: '--home --cosmovisor-config timeout_commit max_num_inbound_peers db_dir',
+  cosmos: '--home --cosmovisor-config timeout_commit max_num_inbound_peers persistent_peers db_dir',
   ethereum: '--http --http.api --rpc --cache --beacon-liveness-tracking-enabled slashing_protection',
   keymanager: '--keymanager --keymanager-port --keymanager-token-file',
   teku: '--validator-api-enabled --validator-api-keystore-file --validator-api-keystore-password-file',

@@ -256,13 +256,16 @@ it.each([
 it('a stop by hand calls off a start that is waiting for the control plane', async () => {
   const { agent, stop } = await validator();
   stop();
-  const onProgress = async () => {
-    await stopService(agent.service(), { purpose: 'by_hand', signal: AbortSignal.timeout(60_000) });
-    await rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: [''] });
+  let stopped = Promise.resolve();
+  const onProgress = () => {
+    stopped = stopService(agent.service(), { purpose: 'by_hand', signal: AbortSignal.timeout(60_000) }).then(() =>
+      rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: [''] }),
+    );
   };
   const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
   const start = startService(agent.service(), { purpose: 'by_hand', wanted: null, budgets, onProgress });
   await expect(start).rejects.toThrow('called off');
+  await stopped;
   expect(agent.starts()).toBe(0);
 });
 
