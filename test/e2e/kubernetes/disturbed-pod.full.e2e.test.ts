@@ -64,6 +64,7 @@ describe.skipIf(!hostsAvailable())('a node in a pod', () => {
       const status = await outcome(release, before);
       console.log(`${fault} during ${phase}: ${status} ${(await row()).error_message ?? ''}`);
       if (isBad) expect(status).toBe('ROLLED_BACK');
+      if (fault === 'the API server is cut off' && phase === 'the health check') expect(status).toBe('COMPLETED');
       await until(
         'the template to agree',
         async () => (await node.template()).includes(release.digest) === (status === 'COMPLETED'),

@@ -19,6 +19,7 @@ const CURRENT = { capabilities: ['start_rules'] };
 const signing = (ids: string[]) =>
   componentReport({ signing: { unit: 'block', keys: { identity: 'AA', count: 1 }, localKeys: { ids } } });
 const down = (crashed: boolean) => componentReport({ active: false, crashed, mainPid: 0, runningChecksum: '' });
+const UNREADABLE = { ...down(false), metricsError: "the component's status can't be read: Docker does not answer" };
 
 /** A validator has crashed, and its standby runs with these local keys. */
 async function failover(keys: string[]) {
@@ -59,6 +60,13 @@ it('bans the old validator until its standby is stopped, and the plan says so', 
   expect(await warnings()).toEqual([expect.stringMatching(/^standby-.* has loaded the same validator key as old-/)]);
   await standby.report(down(false));
   await eventually(() => expect(old.bans()).toEqual([]));
+});
+
+it('does not take a signer for stopped while its runtime cannot be read', async () => {
+  const { old, standby, ban } = await failover(['AA']);
+  await old.report(asking('AA'));
+  await standby.report(UNREADABLE);
+  await eventually(() => expect(old.rules()).toMatchObject({ bans: [{ ...ban, holderRuns: false }], checkedKeys: [] }));
 });
 
 it('bans a stopped node that was given the key, although it has run more recently than the signer', async () => {

@@ -1,6 +1,8 @@
 import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
 import { ArtifactKind, type ComponentReport, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { CHECKPOINT_METHODS } from '@hoodcloud/domain/plan/checkpoint-policy';
+import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import type { ApplicationHealth } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -133,7 +135,11 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     local_keys: report.signing?.localKeys?.ids.slice(0, MAX_LOCAL_KEYS).map((id) => storableText(id, 100)) ?? null,
     // Postgres reads this as the time of the transaction, which `updated_at` gets too.
     keys_loaded_at: report.signing?.keys?.count ? 'now' : null,
-    health_error: storableText(judged?.error ?? '', 1000) || null,
+    health_error:
+      storableText(
+        report.metricsError.startsWith(UNREADABLE) ? maskUrls(report.metricsError) : (judged?.error ?? ''),
+        1000,
+      ) || null,
     halt_height: report.haltNotice ? Math.min(Number(report.haltNotice.height), Number.MAX_SAFE_INTEGER) : null,
     halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,
     fork_schedule: storedForkReport(report.forkSchedule),

@@ -1,8 +1,12 @@
+import { create } from '@bufbuild/protobuf';
+import { ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Reconciler } from '../feature/feature.ts';
+import { componentReport } from '../testing/gateway/wire-agent.ts';
 import { chainHealth, HealthFixture, OLD } from '../testing/health/health-fixture.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealth } from './chain-health.ts';
+import { upsertComponents } from './component-store.ts';
 import { healthValidation } from './health-validation.ts';
 import { upgradeWatch } from './upgrade-watch.ts';
 
@@ -73,6 +77,26 @@ it.each([
   await fixture.beats(node, 5, 90, (at) => ({ judged: { ready: false, height: at } }));
   await validatorFor(chainHealth({ ready_expression: 'true' })).run(fixture.at(91));
   expect(await fixture.validationRow(id)).toMatchObject({ status });
+});
+
+it('neither fails nor passes a node while its runtime cannot be read, and says why', async () => {
+  const { node, id } = await upgradedNode();
+  const metricsError = "the component's status can't be read: the API server does not answer";
+  const component = { active: false, mainPid: 0, runningChecksum: '', metricsError };
+  await fixture.beats(node, 5, 10);
+  await fixture.beats(node, 15, 200, () => ({ component, judged: { application_health: 'critical' } }));
+  await upsertComponents(fixture.db, [
+    { nodeId: node.nodeId, components: [create(ComponentReportSchema, componentReport(component))] },
+  ]);
+  await validator.run(fixture.at(201));
+  expect(await fixture.validationRow(id)).toMatchObject({
+    status: 'open',
+    reasons: [{ params: { cause: metricsError } }],
+  });
+  expect(await incidentsOf(node.nodeId)).toMatchObject([{ category: 'upgrade_stalled' }]);
+  await fixture.beats(node, 205, 240);
+  await validator.run(fixture.at(241));
+  expect(await fixture.validationRow(id)).toMatchObject({ status: 'passed' });
 });
 
 it('runs again when the wait ends, if that is sooner than its interval', async () => {

@@ -5,6 +5,7 @@ import type { RolloutDirection, RolloutStatus } from '@hoodcloud/domain/state/ro
 import type { MigrationType, RolloutStrategyName } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
+import { IS_UNREADABLE } from '../nodes/shared-keys.ts';
 import type { StoredBaseline } from './record-baselines.ts';
 import { readingsOf, type StoredReading, toReading } from './stored-readings.ts';
 
@@ -26,6 +27,7 @@ export interface OpenValidation {
   readonly sessionId: string | null;
   /** When that session began; null if that was before the attempt. */
   readonly reconnectedAt?: number | null;
+  readonly unreadable?: string | null;
   readonly bestHeight: number | null;
   readonly heightGrewAt: number | null;
   readonly blockIntervalMs: number | null;
@@ -85,6 +87,8 @@ async function pageAfter(
            (select s.id from agent_sessions s where s.node_id = v.node_id and s.ended_at is null) as "sessionId",
            (select extract(epoch from s.connected_at)::float8 * 1000 from agent_sessions s
              where s.node_id = v.node_id and s.ended_at is null and s.connected_at > rn.started_at) as "reconnectedAt",
+           (select min(c.health_error) from node_components c
+             where c.node_id = v.node_id and ${IS_UNREADABLE}) as unreadable,
            c.best_height as "bestHeight", extract(epoch from c.grew_at)::float8 * 1000 as "heightGrewAt",
            c.block_interval_ms as "blockIntervalMs", v.baseline,
            extract(epoch from v.stalled_at)::float8 * 1000 as "stalledAt", rn.attempt_direction as direction,

@@ -1,4 +1,5 @@
 import type { HealthReading } from '@hoodcloud/domain/health/health-input';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { type RawBuilder, sql } from 'kysely';
 import type { Evaluation } from './chain-evaluator.ts';
@@ -38,7 +39,7 @@ const RUNTIME_HEALTHS: Readonly<Record<string, HealthReading['runtimeHealth']>> 
 
 /**
  * A subquery with one column, `readings`: the readings of the component of the validation `v`. A heartbeat without the
- * component is no reading of it.
+ * component is no reading of it, and neither is one in which the agent could not tell what runs.
  * @param when a condition on the heartbeat `h`
  */
 export function readingsOf(when: RawBuilder<unknown>): RawBuilder<unknown> {
@@ -48,7 +49,9 @@ export function readingsOf(when: RawBuilder<unknown>): RawBuilder<unknown> {
              'report', part.value - '{metrics,config_checksums,metrics_error,value_errors,installed_checksum}'::text[],
              'judged', h.judged)) as readings
       from node_heartbeats h, jsonb_array_elements(h.components) as part
-     where h.node_id = v.node_id and ${when} and part.value ->> 'binary_name' = v.binary_name`;
+     where h.node_id = v.node_id and ${when} and part.value ->> 'binary_name' = v.binary_name
+       and (v.binary_name = ${AGENT_BINARY_NAME} or not jsonb_path_exists(h.components,
+             '$[*].metrics_error ? (@ starts with $text)', jsonb_build_object('text', ${UNREADABLE}::text)))`;
 }
 
 export function toReading({ received_at, session_id, report, judged }: StoredReading): HealthReading {

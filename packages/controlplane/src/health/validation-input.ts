@@ -53,6 +53,7 @@ export function inputOf(
     ...shared,
     commandEndedAt: validation.since,
     sessionId: validation.sessionId,
+    unreadable: validation.unreadable ?? null,
     reconnectedAt: validation.reconnectedAt ?? null,
     expectedSha256: validation.expectedChecksum || null,
     nodeState: validation.nodeState,

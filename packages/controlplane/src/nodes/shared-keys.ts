@@ -5,6 +5,7 @@ import {
   type StartBan,
   startBanOf,
 } from '@hoodcloud/domain/guards/start-ban';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -44,13 +45,18 @@ export async function loadSharedKeys(db: Db, chain?: string): Promise<SharedKeys
 export const IS_IN_CHECK = sql`exists (
   select from health_validations v where v.node_id = n.id and v.binary_name = c.binary_name and v.status = 'open')`;
 
+/** Its runtime does not answer, so it may well run. */
+export const IS_UNREADABLE = sql`coalesce(starts_with(c.health_error, ${UNREADABLE}), false)`;
+
 async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
   const { rows } = await sql<KeyHolder>`
     select n.id as "nodeId", n.name, c.binary_name as "binaryName",
            case when c.keys_loaded_at = c.updated_at then 'loaded'
-                when c.active or n.state = 'maintenance' and (c.crashed or not ${IS_IN_CHECK}) then 'starting'
+                when c.active or ${IS_UNREADABLE}
+                  or n.state = 'maintenance' and (c.crashed or not ${IS_IN_CHECK}) then 'starting'
                 when c.crashed then 'crashed' else 'stopped' end as state,
-           c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000}) as "isReporting",
+           c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000})
+             and not ${IS_UNREADABLE} as "isReporting",
            coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt",
            (extract(epoch from c.updated_at) * 1000)::float8 as "reportedAt"
       from nodes n join node_components c on c.node_id = n.id

@@ -65,8 +65,12 @@ function recentFailures(readings: readonly HealthReading[], input: HealthInput):
 }
 
 /** Why the readings are stale; empty when the last one is recent and from the agent's current session. */
-export function silence(readings: readonly HealthReading[], { now, policy, sessionId }: HealthInput): Reason[] {
-  const last = readings.at(-1);
+export function silence(readings: readonly HealthReading[], input: HealthInput): Reason[] {
+  const found = lateHeartbeat(readings.at(-1), input);
+  return found.length > 0 && input.unreadable ? [reason('probe_failed', { cause: input.unreadable })] : found;
+}
+
+function lateHeartbeat(last: HealthReading | undefined, { now, policy, sessionId }: HealthInput): Reason[] {
   if (last === undefined || last.sessionId !== sessionId) return [reason('no_fresh_heartbeat')];
   const age = now - last.receivedAt;
   return age > policy.maxReadingAgeMs ? [reason('heartbeats_stopped', { seconds: Math.floor(age / 1000) })] : [];

@@ -183,6 +183,8 @@ export interface HealthInput {
   readonly sessionId: string | null;
   /** When that session began, if that was during the attempt. */
   readonly reconnectedAt?: number | null;
+  /** Why its agent cannot tell what runs. Its heartbeats are then no readings. */
+  readonly unreadable?: string | null;
   /** SHA-256 or digest that must be running; null when only configs changed and none is known. */
   readonly expectedSha256: string | null;
   readonly nodeState: NodeState;

@@ -129,3 +129,6 @@ export const MAX_SERIES = 5_000;
 
 /** What every agent reports as the probe error of a component that has no probe. */
 export const NO_PROBE = "the agent's configuration gives no metrics_url for this component";
+
+/** How every agent begins the probe error of a component that it reports as not running, although it cannot tell. */
+export const UNREADABLE = "the component's status can't be read: ";

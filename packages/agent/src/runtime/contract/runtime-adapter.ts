@@ -337,8 +337,18 @@ export class RuntimeError extends AgentError {}
 /** A runtime on another machine did not answer. That fails an upgrade, but an undo waits until it is back. */
 export class RuntimeOutage extends RuntimeError {}
 
+/** The runtime has no usable definition of the service. Its processes may still run. */
+export class ServiceUnloaded extends RuntimeError {
+  readonly isDown: boolean;
+
+  constructor(message: string, isDown: boolean) {
+    super('unit_not_loaded', message);
+    this.isDown = isDown;
+  }
+}
+
 /** An operator has masked the service. */
-export class ServiceMasked extends RuntimeError {}
+export class ServiceMasked extends ServiceUnloaded {}
 
 /** Whether the service is anything but stopped by an operator. */
 export function isMeantToRun({ wantedRunning, crashed }: RuntimeStatus): boolean {

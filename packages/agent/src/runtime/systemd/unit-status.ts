@@ -5,7 +5,7 @@ import { errnoOf } from '../../errors/agent-error.ts';
 import { followLinks } from '../../host/atomic-file.ts';
 import { allPids, executableOf, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
 import { NOT_THERE } from '../../host/read-if-there.ts';
-import { RuntimeError, type RuntimeStatus, ServiceMasked } from '../contract/runtime-adapter.ts';
+import { type RuntimeStatus, ServiceMasked, ServiceUnloaded } from '../contract/runtime-adapter.ts';
 import type { Systemctl } from './systemctl.ts';
 import { type UnitView, unitState } from './unit-properties.ts';
 import type { UnitSettings } from './unit-settings.ts';
@@ -45,9 +45,10 @@ export class UnitStatusReader {
   }
 
   async #lookOf(view: UnitView): Promise<StatusSample> {
-    if (view.loadState !== 'loaded') throw this.#notLoaded(view.loadState);
     const processes = await this.processesOf(view.controlGroup, view.mainPid);
-    return { view, processes, state: unitState(view, processes.length) };
+    const state = unitState(view, processes.length);
+    if (view.loadState !== 'loaded') throw this.#notLoaded(view.loadState, state === 'stopped');
+    return { view, processes, state };
   }
 
   async processesOf(controlGroup: string, mainPid: number | null): Promise<ProcessIdentity[]> {
@@ -61,10 +62,10 @@ export class UnitStatusReader {
     return settings;
   }
 
-  #notLoaded(loadState: string): RuntimeError {
+  #notLoaded(loadState: string, isDown = false): ServiceUnloaded {
     const why: Record<string, string> = { 'not-found': 'there is no such unit', masked: 'the unit is masked' };
     const sentence = `${this.unit} cannot be managed: ${why[loadState] ?? `its load state is ${loadState}`}. Check the unit in the agent's configuration.`;
-    return new (loadState === 'masked' ? ServiceMasked : RuntimeError)('unit_not_loaded', sentence);
+    return new (loadState === 'masked' ? ServiceMasked : ServiceUnloaded)(sentence, isDown);
   }
 }
 
