@@ -188,18 +188,32 @@ export class Failover {
   }
 }
 
+async function expectStandbyRefuses(pair: StandbyPair, version: string): Promise<void> {
+  const patch = await rollOut(pair, 'v1', version, {}, ...TOGETHER);
+  const { rowOf, status } = await untilRollout(pair, patch, 'to stop', (rollout) => rollout.status !== 'running');
+  expect(rowOf(pair.b)?.error_message).toContain('load another validator key');
+  if (status === 'paused') await pair.plane.hoodctl.does('rollout', 'cancel', patch.id, '--reason', 'a test');
+}
+
+/** Names the key in a drop-in of the running standby, which systemd has not read yet, and tries a patch. */
+export async function expectKeyInUnitIsNotLoaded(pair: StandbyPair): Promise<void> {
+  const { a, b } = pair;
+  const dropIn = '/etc/systemd/system/forkd.service.d/key.conf';
+  await b.host.writeFile(`${home}/config/real.json`, await a.host.readFile(`${home}/config/priv_validator_key.json`));
+  await b.host.writeFile(dropIn, '[Service]\nEnvironment=FORKD_PRIV_VALIDATOR_KEY_FILE=config/real.json\n');
+  await expectStandbyRefuses(pair, 'v1.0.1-rc1').finally(() => b.host.sh(`rm ${dropIn}; systemctl daemon-reload`));
+  expect(await blocksWithEvidence(pair)).toEqual([]);
+}
+
 /** Copies the key to a running standby while the primary signs, tries a patch and a start, and leaves the standby stopped. */
 export async function expectEarlyCopyIsNotLoaded(pair: StandbyPair): Promise<void> {
-  const { a, b, plane } = pair;
+  const { a, b } = pair;
   const keyFile = `${home}/config/priv_validator_key.json`;
   const ownKey = await b.host.readFile(keyFile);
   const agent = (...words: string[]) => b.host.must('node', AGENT_ON_HOST.program, ...words);
   await b.host.writeFile(keyFile, await a.host.readFile(keyFile), 0o600);
   await b.host.must('chown', `--reference=${home}`, keyFile);
-  const patch = await rollOut(pair, 'v1', 'v1.0.1', {}, ...TOGETHER);
-  const { rowOf, status } = await untilRollout(pair, patch, 'to stop', (rollout) => rollout.status !== 'running');
-  expect(rowOf(b)?.error_message).toContain('would load another validator key');
-  if (status === 'paused') await plane.hoodctl.does('rollout', 'cancel', patch.id, '--reason', 'a test');
+  await expectStandbyRefuses(pair, 'v1.0.1');
 
   const isBanned = async () => (await agent('status')).includes('has loaded the same validator key');
   await b.host.must('systemctl', 'stop', AGENT_ON_HOST.unit);

@@ -2,7 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { expectEarlyCopyIsNotLoaded, Failover, untilCrossedLate } from './failover-steps.ts';
+import {
+  expectEarlyCopyIsNotLoaded,
+  expectKeyInUnitIsNotLoaded,
+  Failover,
+  untilCrossedLate,
+} from './failover-steps.ts';
 import { type StandbyPair, type StartedRollout, startStandbyPair } from './standby-pair.ts';
 
 const { home, unit } = FORKD_ON_HOST;
@@ -16,6 +21,8 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
     pair = await startStandbyPair('fs', 'systemd');
   }, 1_200_000);
   afterAll(() => pair?.dispose());
+
+  it('is not joined by a standby whose unit now names the key', () => expectKeyInUnitIsNotLoaded(pair));
 
   it('is not joined by a standby that got the key too early', () => expectEarlyCopyIsNotLoaded(pair));
 

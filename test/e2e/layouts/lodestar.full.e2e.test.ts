@@ -91,6 +91,14 @@ describe.skipIf(!hostsAvailable()).concurrent('Lodestar, configured by discovery
     expect((await upgrade('v2')).summary).toMatch(/^succeeded/);
     expect(await logOfRunningValidator(signerHost)).toContain('Published attestations');
 
+    // A key for a failover, which the running client has not read.
+    const path = `/var/lib/validator/keystores/0x${'ab'.repeat(48)}/voting-keystore.json`;
+    const pid = () => signerHost.sh('systemctl show validator -p MainPID');
+    const before = await pid();
+    await signerHost.writeFile(path, JSON.stringify({ crypto: { checksum: {} }, pubkey: 'ab'.repeat(48), version: 4 }));
+    expect((await upgrade('v3')).summary).toContain(`another validator key than it runs with (${path})`);
+    expect(await pid()).toBe(before);
+
     // The validator client loses its beacon node, which the agent still reaches.
     await signerHost.sh(`iptables -w -I OUTPUT -d ${chainHost.ip} -m owner --uid-owner nobody -j REJECT`);
     const { signing } = await untilSigning(signerHost, 'not_signing');

@@ -3,7 +3,7 @@ import { Checkpoints } from '../checkpoint/checkpoints.ts';
 import type { AgentConfig, ComponentConfig, ContainerComponentConfig } from '../config/agent-config.ts';
 import { hostStateDir } from '../config/host-nodes.ts';
 import { FileHashes } from '../host/file-hash.ts';
-import { intentFile, loadedKeyFile } from '../lifecycle/state-file.ts';
+import { intentFile, loadedKeyFile, stateFile } from '../lifecycle/state-file.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
 import type { DownloadCache } from '../runtime/artifacts/download/download-cache.ts';
 import type { GatewayFiles } from '../runtime/artifacts/download/download-policy.ts';
@@ -17,6 +17,9 @@ import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
 import { KeyFileWatch } from '../signing/cometbft/key-file-watch.ts';
 import { doubleSignCheckOf } from '../signing/cometbft/sign-check-height.ts';
+import { ComponentKeys } from '../signing/keys/component-keys.ts';
+import type { KeyedService } from '../signing/keys/service-keys.ts';
+import { commandDefinition, containerDefinition, unitDefinition } from '../signing/keys/start-definition.ts';
 import { NodeMove } from '../state/node-move.ts';
 import type { Component } from '../upgrade/executor/action.ts';
 
@@ -96,7 +99,16 @@ export function componentFor(config: AgentConfig, component: ComponentConfig, sh
   const move = isOwnComponent(component) ? undefined : new NodeMove(config.state_dir);
   const node = { probes: new ComponentProbes(component), dataDir };
   const doubleSignCheck = doubleSignCheckOf(node);
-  const keys = new KeyFileWatch(node, loadedKeyFile(config.state_dir, binaryName));
+  const services = isOwnComponent(component) ? [] : restartedWith(config, component, shared.systemctl);
+  const keys = new ComponentKeys(
+    new KeyFileWatch(node, loadedKeyFile(config.state_dir, binaryName)),
+    services.map((service) => ({
+      ...service,
+      program: binaryName,
+      isValidatorClient: node.probes.isValidatorClient && services.length === 1,
+      record: stateFile(join(config.state_dir, 'started-with', `${service.name}.json`)),
+    })),
+  );
   return {
     binaryName,
     dataDir,
@@ -107,6 +119,28 @@ export function componentFor(config: AgentConfig, component: ComponentConfig, sh
     asksToStart: () => (intentFile(config.state_dir, binaryName).read()?.asksUntilMs ?? 0) > Date.now(),
     runtime: adapterFor(config, component, shared),
   };
+}
+
+function restartedWith(
+  config: AgentConfig,
+  component: ComponentConfig,
+  system: Systemctl,
+): Pick<KeyedService, 'name' | 'dataDir' | 'definition'>[] {
+  const { binary_name: name, data_dir: dataDir } = component;
+  if (runsInContainer(component)) {
+    const engine = new DockerApi(component.runtime.socket);
+    return [{ name, dataDir, definition: () => containerDefinition(engine, component.runtime.container) }];
+  }
+  if (component.runtime.type === 'process') {
+    const { env, command } = component.runtime;
+    const words = [...Object.entries(env).map((pair) => pair.join('=')), ...command];
+    return [{ name, dataDir, definition: async () => commandDefinition(words) }];
+  }
+  return unitsOfRelease(config, component, system).map((one) => ({
+    name: one.unit,
+    dataDir: one.dataDir,
+    definition: () => unitDefinition(one.systemctl, one.unit, component.install_path),
+  }));
 }
 
 /**

@@ -8,15 +8,16 @@ import {
   RuntimeType,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { ConsensusRound } from '@hoodcloud/domain/fork/consensus-round';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import type { Checkpoints } from '../checkpoint/checkpoints.ts';
 import { describeError } from '../errors/agent-error.ts';
 import { residentBytes } from '../host/process-table.ts';
-import type { KeyWatch } from '../lifecycle/managed-service.ts';
+import type { KeysInUse, KeyWatch } from '../lifecycle/managed-service.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
-import { isMeantToRun, type RuntimeAdapter } from '../runtime/contract/runtime-adapter.ts';
-import type { SigningWatch } from '../signing/watch/signing-watch.ts';
+import { isMeantToRun, type RuntimeAdapter, ServiceUnloaded } from '../runtime/contract/runtime-adapter.ts';
+import type { SigningFields, SigningWatch } from '../signing/watch/signing-watch.ts';
 import { checksumsOf } from '../upgrade/record/attempt-result.ts';
 
 const RUNTIME_TYPES: Readonly<Record<RuntimeAdapter['runtimeType'], RuntimeType>> = {
@@ -59,6 +60,8 @@ const NOTHING: ProbeRequest = { metricNames: [], probes: [], probeTimeoutMs: 0, 
 export interface Reported {
   readonly report: MessageInitShape<typeof ComponentReportSchema>;
   readonly height: number | null;
+  /** The report does not wait for the keys on disk. */
+  readonly keyTrouble: Promise<{ readonly message: string } | null> | undefined;
 }
 
 /**
@@ -91,10 +94,10 @@ export async function reportOn(
     answers: metrics.error === '',
   });
   // A key that was copied to a stopped node is reported before its first start, so that a ban can cover that start.
-  const nextKey = status.state === 'stopped' ? await component.keys?.nextKey() : null;
+  const nextKeys = status.state === 'stopped' ? await component.keys?.nextKeys() : null;
   // It follows the status, so that an answer is never credited to a later process.
-  const signing = await component.signing?.report(wanted === NOTHING ? null : wanted.probes, status, nextKey);
-  void component.keys?.follow(status).catch(() => undefined);
+  const signing = await component.signing?.report(wanted === NOTHING ? null : wanted.probes, status, nextKeys);
+  const following = component.keys?.follow(status, keysInUse(signing)).then(() => null, describeError);
   // Memory is only shown, so a failure to read it must not make the component look down.
   const memory = status.mainPid ? await residentBytes(status.mainPid).catch(() => null) : null;
   const report = {
@@ -128,7 +131,14 @@ export async function reportOn(
     ...signing,
     ...(votes && { consensusVotes: wireVotes(votes) }),
   };
-  return { report, height };
+  return { report, height, keyTrouble: following };
+}
+
+function keysInUse({ signing }: SigningFields = {}): KeysInUse | undefined {
+  const local = signing?.localKeys?.ids;
+  if (!local || !signing.keys) return undefined;
+  // On Ethereum the identity is only a digest of the list.
+  return { local, all: signing.unit === 'epoch' ? local : [signing.keys.identity ?? ''] };
 }
 
 async function wireCheckpoints({
@@ -158,6 +168,6 @@ export function reportOnTrouble(
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],
     artifactKind: runtime.artifactKind === 'image' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
     active: false,
-    metricsError: `the component's status can't be read: ${describeError(error).message}`,
+    metricsError: (error instanceof ServiceUnloaded && error.isDown ? '' : UNREADABLE) + describeError(error).message,
   };
 }

@@ -98,8 +98,16 @@ export class Heartbeat {
     try {
       const configPaths = this.#options.configPathsOf(binaryName);
       const lastHeight = this.#lastHeights.get(binaryName) ?? null;
-      const { report, height } = await reportOn(component, configPaths, lastHeight, this.#wanted.get(binaryName));
+      const { report, height, keyTrouble } = await reportOn(
+        component,
+        configPaths,
+        lastHeight,
+        this.#wanted.get(binaryName),
+      );
       this.#lastHeights.set(binaryName, height);
+      void keyTrouble?.then((trouble) => {
+        if (trouble) this.#options.log.warn({ component: binaryName }, `could not read its keys: ${trouble.message}`);
+      });
       return { ...report, hostChanges };
     } catch (error) {
       this.#options.log.warn({ err: error, component: binaryName }, 'could not read the status of a component');

@@ -18,7 +18,7 @@ export async function awaitKeyCheck(service: ManagedService, { onProgress, needs
   const { now, intent, keys, rules, runtime } = service.parts;
   const maySign = service.isValidator || (await service.hasNewKey());
   if (!maySign || (await runtime.status()).state !== 'stopped') return;
-  const key = await keys?.nextKey();
+  const key = (await keys?.nextKeys())?.[0];
   const known = rules.read();
   // An earlier confirmation does not count.
   if (known) await rules.write({ validator: known.validator, bans: known.bans });

@@ -22,17 +22,24 @@ import type { StateFile } from './state-file.ts';
 /** Nobody disables a service within this time of its stop and expects to be noticed, and a second look is downtime. */
 const FRESH_MS = 1_000;
 
+/** The keys that a running client says it has. */
+export interface KeysInUse {
+  readonly all: readonly string[];
+  /** Without an identity that has no stake. */
+  readonly local: readonly string[];
+}
+
 /** Notices a key that was put on the disk after the node's last start, as in the preparation of a failover. */
 export interface KeyWatch {
-  /** Learns the key of the process, if one runs. */
-  follow(status: RuntimeStatus): Promise<void>;
-  /** The key that a start would load; null unless the node is known to take it from a file. */
-  nextKey(): Promise<string | null>;
+  /** Learns the keys of the process, if one runs. */
+  follow(status: RuntimeStatus, inUse?: KeysInUse): Promise<void>;
+  /** The keys that a start would load; null unless the node is known to take them from files. */
+  nextKeys(): Promise<readonly string[] | null>;
   /**
-   * That key, if the node last ran with another.
-   * @param inSameFile a config that names another key file does not count
+   * Names a key that a start would load although the node last ran without it, or its file or setting.
+   * @param isRestored what an undo has put back does not count
    */
-  newKey(inSameFile?: boolean): Promise<string | null>;
+  newKey(isRestored?: boolean): Promise<string | null>;
 }
 
 export interface ServiceParts {
@@ -76,8 +83,8 @@ export class ManagedService {
   }
 
   /** No ban covers such a key, because nobody has seen this node with it. */
-  async hasNewKey(inSameFile = false): Promise<boolean> {
-    return Boolean(await this.parts.keys?.newKey(inSameFile));
+  async hasNewKey(isRestored = false): Promise<boolean> {
+    return Boolean(await this.parts.keys?.newKey(isRestored));
   }
 
   /** The stored intent, without a look at the service. */

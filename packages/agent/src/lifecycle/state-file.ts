@@ -50,7 +50,7 @@ export function loadedKeyFile(stateDir: string, binaryName: string): StateFile<L
   return stateFile(join(stateDir, 'loaded-key', `${binaryName}.json`));
 }
 
-function stateFile<T>(path: string): StateFile<T> {
+export function stateFile<T>(path: string): StateFile<T> {
   const onDisk = (): string => (existsSync(path) ? readFileSync(path, 'utf8').trim() : 'null');
   return {
     read: () => {

@@ -81,10 +81,11 @@ export async function requireRestartable(service: ManagedService, ifDown: IfDown
       `${name} runs, and ${ban.holder} has loaded the same validator key: stop one of them now with \`hoodcloud-agent stop-node\``,
     );
   }
-  if (!isDown && (await service.hasNewKey())) {
+  const newKey = isDown ? null : await service.parts.keys?.newKey();
+  if (newKey) {
     throw new AgentError(
       'key_replaced',
-      `a restart of ${name} would load another validator key than it runs with, and that key may be in use elsewhere: put its own key file back, or stop it with \`hoodcloud-agent stop-node\``,
+      `a restart of ${name} may load another validator key than it runs with (${newKey}), and that key may be in use elsewhere: take that change back, or stop the node with \`hoodcloud-agent stop-node\`. If no other node has the key, restart the node yourself first`,
     );
   }
   if (ban === null && isValidator && isDown && ifDown === 'refuse') {

@@ -237,7 +237,7 @@ it.each([
   ['keys that cannot be read, with a warning', null, 'running'],
 ])('a start by hand does not rely on an earlier word of the control plane: %s', async (_, key, expected) => {
   const { agent, stop } = await validator();
-  agent.keys = { follow: async () => undefined, newKey: async () => null, nextKey: async () => key };
+  agent.keys = { follow: async () => undefined, newKey: async () => null, nextKeys: async () => key && [key] };
   await rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: ['AA'] });
   stop();
   const said = [];
@@ -313,7 +313,7 @@ describe('a node that was given another key after its start', () => {
     const scene = await validator();
     await rulesFile(scene.agent.stateDir).write({ validator: false, bans: [] });
     let key: string | null = null;
-    scene.agent.keys = { follow: async () => undefined, newKey: async () => key, nextKey: async () => key };
+    scene.agent.keys = { follow: async () => undefined, newKey: async () => key, nextKeys: async () => key && [key] };
     const copyKey = (copied: string | null = 'AA') => {
       key = copied;
     };

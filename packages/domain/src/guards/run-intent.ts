@@ -34,7 +34,7 @@ const WHY_DOWN = {
   disabled: () => 'its service was disabled',
   safety_stop: (detail: string) => `it stopped itself for safety (${detail}), so its keys may be in use elsewhere`,
   duplicate_key: (detail: string) => `${detail} has loaded the same validator key`,
-  key_replaced: () => 'its validator key file was replaced after its last start, and that key may be in use elsewhere',
+  key_replaced: () => 'it was given another validator key after its last start, and that key may be in use elsewhere',
   unconfirmed: () => 'it was down for long, and the control plane could not be asked whether a standby has taken over',
 };
 

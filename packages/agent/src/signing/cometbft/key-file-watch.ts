@@ -3,7 +3,6 @@ import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { SdkNode } from '../../governance/sdk-node.ts';
 import { ageMs, commandLineOf } from '../../host/process-table.ts';
 import { oneAtATime } from '../../host/timers.ts';
-import type { KeyWatch } from '../../lifecycle/managed-service.ts';
 import type { LoadedKey, StateFile } from '../../lifecycle/state-file.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import type { SigningComponent } from '../signing-reader.ts';
@@ -18,7 +17,7 @@ const ANSWER_MS = 1_000;
 const SETTLING_MS = 60_000;
 
 /** Remembers which key a CometBFT node has loaded, because it reads its key file only when it starts. */
-export class KeyFileWatch implements KeyWatch {
+export class KeyFileWatch {
   readonly #component: SigningComponent;
   readonly #loaded: StateFile<LoadedKey | null>;
   readonly #inOrder = oneAtATime();
@@ -27,6 +26,11 @@ export class KeyFileWatch implements KeyWatch {
   constructor(component: SigningComponent, loaded: StateFile<LoadedKey | null>) {
     this.#component = component;
     this.#loaded = loaded;
+  }
+
+  /** Undefined unless it is known to be a CometBFT node. */
+  get home(): string | undefined {
+    return this.#loaded.read()?.source.home;
   }
 
   async follow({ state, nodeProcess, mainPid, mainPidStartedAt, startedAtMs }: RuntimeStatus): Promise<void> {
@@ -58,6 +62,7 @@ export class KeyFileWatch implements KeyWatch {
     return (await this.#nextFile())?.address ?? null;
   }
 
+  /** @param inSameFile a config that names another key file does not count */
   async newKey(inSameFile = false): Promise<string | null> {
     const [file, loaded] = [await this.#nextFile(), this.#loaded.read()];
     if (file === null || loaded === null || file.address === loaded.address) return null;

@@ -22,7 +22,7 @@ interface NodeConfig {
 
 /** Null if it cannot be read. Never rejects. */
 export async function readNodeConfig(pid: number | null, dataDir?: string): Promise<NodeConfig | null> {
-  const { args, environment } = await invocationOf(pid, WRAPPERS);
+  const { args, environment } = await invocationOf(pid);
   // Each chain gives its variables a prefix of its own.
   const given = (name: string): string[] => [
     ...optionValues(args, name).flatMap((value) => value ?? []),
@@ -43,7 +43,7 @@ export async function readNodeConfig(pid: number | null, dataDir?: string): Prom
 }
 
 /** The arguments and variables of a process and its descendants, whose own take precedence. */
-async function invocationOf(pid: number | null, depth: number): Promise<Invocation> {
+export async function invocationOf(pid: number | null, depth: number = WRAPPERS): Promise<Invocation> {
   if (pid === null) return { args: [], environment: [] };
   const words = async (file: string, separator: string): Promise<string[]> =>
     (await readSmall(join('/proc', String(pid), file)))?.toString().split(separator).slice(0, -1) ?? [];
@@ -56,7 +56,7 @@ async function invocationOf(pid: number | null, depth: number): Promise<Invocati
 }
 
 /** Null unless it is a small regular file that can be read. A pipe, as some vaults provide, is the node's to read. */
-export async function readSmall(path: string): Promise<Buffer | null> {
+export async function readSmall(path: string, maxBytes: number = MAX_FILE_BYTES): Promise<Buffer | null> {
   const found = await stat(path).catch(() => null);
-  return found?.isFile() && found.size <= MAX_FILE_BYTES ? readFile(path).catch(() => null) : null;
+  return found?.isFile() && found.size <= maxBytes ? readFile(path).catch(() => null) : null;
 }

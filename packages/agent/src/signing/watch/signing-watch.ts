@@ -70,19 +70,19 @@ export class SigningWatch {
   /**
    * Asks the running process and returns its latest answer. Never rejects.
    * @param probes null between sessions, when the reader stays the same
-   * @param nextKey the key on the disk of a node that is stopped
+   * @param nextKeys the keys on the disk of a node that is stopped
    */
   async report(
     probes: readonly Probe[] | null,
     status: RuntimeStatus,
-    nextKey?: string | null,
+    nextKeys?: readonly string[] | null,
   ): Promise<SigningFields> {
     if (probes !== null && probes !== this.#probes) this.#choose(probes);
     const reader = this.#reader;
     if (reader === null) return {};
     const run = this.#runOf(status);
     if (run !== null && !run.asking) await atMost(WAIT_MS, this.#refresh(reader, run));
-    const atRest: SigningReading = nextKey ? { localKeys: [nextKey] } : {};
+    const atRest: SigningReading = nextKeys ? { localKeys: nextKeys } : {};
     const { network, currentTurn, missableBlocks, localKeys, ...reading } = run?.reading ?? atRest;
     const signing = reader.unit && {
       ...reading,

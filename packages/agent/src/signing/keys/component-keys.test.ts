@@ -1,0 +1,150 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rename, rm, utimes, writeFile } from 'node:fs/promises';
+import { tmpdir, uptime } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { loadedKeyFile, stateFile } from '../../lifecycle/state-file.ts';
+import { ComponentProbes } from '../../probes/component-probes.ts';
+import { KeyFileWatch } from '../cometbft/key-file-watch.ts';
+import { ComponentKeys } from './component-keys.ts';
+import { definitionInUnitFiles } from './start-definition.ts';
+
+const [A, B] = ['a', 'b'].map((digit) => digit.repeat(16));
+const keystore = (id) => JSON.stringify({ crypto: { checksum: {} }, pubkey: id?.repeat(6), version: 4 });
+const definition = (enabled) =>
+  `---\n- enabled: ${enabled}\n  voting_public_key: 0x${B.repeat(6)}\n  type: local_keystore\n`;
+const keyPair = (publicKey) => JSON.stringify([...Buffer.alloc(32, 7), ...Buffer.from(publicKey, 'hex')]);
+/** The address of Solana's vote program, in both spellings. */
+const VOTE = ['0761481d357474bb7c4d7624ebd3bdb3d8355e73d11043fc0da3538000000000', `Vote${'1'.repeat(39)}`];
+
+/** A process that was started 20 s ago, after `files` were written. `@` stands for its directory. */
+async function running(command, files = {}, { needsReload = false } = {}) {
+  const root = await mkdtemp(join(tmpdir(), 'keys-'));
+  const at = (text) => text.replaceAll('@', root);
+  const put = async (name, text) => {
+    await mkdir(dirname(join(root, name)), { recursive: true });
+    await writeFile(join(root, name), at(text));
+    await utimes(join(root, name), new Date(), new Date());
+  };
+  for (const [name, text] of Object.entries({ unit: `ExecStart=/bin/node ${command}`, ...files }))
+    await put(name, text);
+  const child = spawn('/bin/sh', ['-c', 'echo; read line', ...at(command).split(' ')], { env: {}, argv0: '/bin/node' });
+  await once(child.stdout, 'data');
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 3_600_000 });
+  onTestFinished(() => {
+    vi.useRealTimers();
+    child.kill();
+    return rm(root, { recursive: true });
+  });
+  const dataDir = at('@/data');
+  const service = {
+    name: 'vc.service',
+    program: 'gaiad',
+    dataDir,
+    isValidatorClient: false,
+    definition: () => definitionInUnitFiles([at('@/unit'), at('@/drop-in')], needsReload, at('@/launcher')),
+    record: stateFile(at('@/record.json')),
+  };
+  // A new one each time, as after a restart of the agent.
+  const watch = () =>
+    new ComponentKeys(new KeyFileWatch({ probes: new ComponentProbes({}), dataDir }, loadedKeyFile(root, 'n')), [
+      service,
+    ]);
+  const status = { state: 'running', wantedRunning: true, mainPid: child.pid, mainPidStartedAt: (uptime() - 20) * 100 };
+  const look = async (ids) => {
+    await watch().follow(status, ids && { all: ids, local: ids });
+    return (await watch().newKey())?.replace(`${root}/`, '') ?? null;
+  };
+  return { at, put, watch, look, status };
+}
+
+it.each([
+  ['Lighthouse', 'vc', 'data/mainnet/validators/0xb/voting-keystore.json', keystore(B), {}],
+  ['a disabled key', 'vc', 'data/validators/validator_definitions.yml', definition(true), definition(false)],
+  ['Nimbus', 'nimbus_beacon_node --data-dir=@/n', 'n/validators/0xb/keystore.json', keystore(B), {}],
+  ['Teku', 'teku --config-file @/t.yaml', 'k/b.json', keystore(B), { 't.yaml': 'validator-keys: "@/k:@/p"' }],
+  ['Lodestar', 'validator --importKeystores @/k', 'k/b.json', keystore(B), {}],
+  ['Prysm', 'validator --wallet-dir @/w', 'w/direct/accounts/all-accounts.keystore.json', keystore(), {}],
+  ['Agave', 'agave-validator --identity @/id.json', 'id.json', keyPair(VOTE[0]), keyPair(A.repeat(4))],
+  ['NEAR', 'neard run', 'validator_key.json', '{"public_key":"b"}', {}],
+])(
+  'notices a key that arrives after the start, also before the first look: %s',
+  async (_, command, path, text, old) => {
+    for (const hasLooked of [true, false]) {
+      vi.useRealTimers();
+      const { put, look, watch } = await running(command, typeof old === 'string' ? { [path]: old } : old);
+      if (hasLooked) expect(await look()).toBeNull();
+      await put(path, text);
+      expect(await look()).toBe(path);
+      expect(await watch().newKey(true)).not.toBeNull();
+    }
+  },
+);
+
+it('ignores a backup until it is moved into place', async () => {
+  const { at, look } = await running('vc', { 'data/validator_keys/b.json': keystore(B) });
+  expect(await look([])).toBeNull();
+  await rename(at('@/data/validator_keys'), at('@/data/validators'));
+  expect(await look([])).toBe('data/validators/b.json');
+});
+
+it('accepts a key that the client has loaded, and not one that it has given up', async () => {
+  const { put, look, watch } = await running('vc', { 'data/validators/a.json': keystore(A) });
+  await put('data/validators/b.json', keystore(B));
+  expect([await look([A]), await watch().nextKeys()]).toEqual(['data/validators/b.json', [A, B]]);
+  expect(await look([A, B])).toBeNull();
+  expect([await look([B]), await watch().newKey(true)]).toEqual(['data/validators/a.json', null]);
+});
+
+it('accepts an identity that Agave was switched to while it ran', async () => {
+  const { put, look } = await running('agave-validator --identity @/id.json');
+  await put('id.json', keyPair(VOTE[0]));
+  expect([await look(), await look([VOTE[1]])]).toEqual(['id.json', null]);
+});
+
+it('ignores keystores in the directory of a program that loads none', async () => {
+  const { put, look } = await running('bn --datadir @/validator');
+  await put('data/validators/b.json', keystore(B));
+  expect(await look()).toBeNull();
+});
+
+it('counts the keys of another unit unless its operator has stopped it', async () => {
+  const { put, watch, status } = await running('vc');
+  await put('data/validators/b.json', keystore(B));
+  const keys = watch();
+  const counts = async (fields) => {
+    await keys.follow({ ...status, companions: [{ ...status, unit: 'vc.service', ...fields }] });
+    return (await keys.newKey()) !== null;
+  };
+  const down = { state: 'stopped', wantedRunning: false };
+  expect([await counts({}), await counts(down), await counts({ ...down, crashed: true })]).toEqual([true, false, true]);
+});
+
+const COMET = { 'config/config.toml': '', 'config/own.json': '{"address":"AA"}' };
+const OWN = 'start --priv_validator_key_file config/own.json';
+const SCRIPT = `#!/bin/sh\n. @/env\nexec gaiad ${OWN}`;
+
+it.each([
+  ['the unit', {}, 'unit', 'ExecStart=/bin/node start --priv_validator_key_file k', true],
+  ['a drop-in without the flag', {}, 'drop-in', 'ExecStart=\nExecStart=/bin/node start', true],
+  ['a file of variables', { 'drop-in': 'EnvironmentFile=-@/env' }, 'env', 'GAIAD_HOME=/other', true],
+  ['the start script', { unit: 'ExecStart=@/run', run: SCRIPT }, 'run', `${SCRIPT} --home /other`, true],
+  ['a file that it sources', { unit: 'ExecStart=/bin/bash @/run', run: SCRIPT }, 'env', 'export GAIAD_HOME=/b', true],
+  ['other flags', {}, 'unit', `ExecStartPre=/bin/x --home /x\nExecStart=/bin/node ${OWN} --home @ --trace`, false],
+  ["a release's launcher", { unit: 'ExecStart=@/launcher' }, 'launcher', '#!/bin/sh\nDATADIR=/x', false],
+])('judges an edit of %s', async (_, files, path, text, isChange) => {
+  const { put, look } = await running(OWN, { ...COMET, ...files });
+  expect(await look()).toBeNull();
+  await put(path, text);
+  expect((await look()) !== null).toBe(isChange);
+});
+
+it.each([
+  [OWN, false],
+  [`${OWN} --home /other`, true],
+  ['start', true],
+])('compares a unit that was edited before the first look with the process: %s', async (command, isChange) => {
+  const { look } = await running(OWN, { ...COMET, unit: `ExecStart=/bin/node ${command}` }, { needsReload: true });
+  expect((await look()) !== null).toBe(isChange);
+});

@@ -1,0 +1,52 @@
+import { oneAtATime } from '../../host/timers.ts';
+import type { KeysInUse, KeyWatch } from '../../lifecycle/managed-service.ts';
+import { isMeantToRun, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
+import type { KeyFileWatch } from '../cometbft/key-file-watch.ts';
+import { type KeyedService, ServiceKeys } from './service-keys.ts';
+
+/** Watches the keys of every service that an upgrade of one component restarts. */
+export class ComponentKeys implements KeyWatch {
+  readonly #cometBft: KeyFileWatch;
+  readonly #services: readonly ServiceKeys[];
+  readonly #inOrder = oneAtATime();
+  /** Other units that their operator has stopped. An upgrade does not start them. */
+  readonly #leftStopped = new Set<ServiceKeys>();
+
+  constructor(cometBft: KeyFileWatch, services: readonly KeyedService[]) {
+    this.#cometBft = cometBft;
+    this.#services = services.map((service) => new ServiceKeys(service));
+  }
+
+  async follow(status: RuntimeStatus, inUse?: KeysInUse): Promise<void> {
+    await this.#cometBft.follow(status);
+    await this.#inOrder(async () => {
+      for (const keys of this.#services) {
+        const companion = status.companions?.find(({ unit }) => unit === keys.service.name);
+        if (companion && isMeantToRun(companion)) this.#leftStopped.delete(keys);
+        else if (companion && status.state === 'running' && !status.held) this.#leftStopped.add(keys);
+        const { state, nodeProcess, mainPid, mainPidStartedAt } = companion ?? status;
+        if (state !== 'running' || mainPid === null || nodeProcess === null) continue;
+        const node = nodeProcess ?? { pid: mainPid, startedAt: mainPidStartedAt ?? 0 };
+        await keys.follow(node, this.#cometBft.home !== undefined, inUse);
+      }
+    });
+  }
+
+  async nextKeys(): Promise<readonly string[] | null> {
+    if (this.#cometBft.home !== undefined) {
+      const key = await this.#cometBft.nextKey();
+      return key === null ? null : [key];
+    }
+    const lists = (await Promise.all(this.#services.map((keys) => keys.nextKeys()))).filter((ids) => ids !== null);
+    return lists.length === 0 ? null : [...new Set(lists.flat())].sort();
+  }
+
+  async newKey(isRestored = false): Promise<string | null> {
+    const started = this.#services.filter((keys) => !this.#leftStopped.has(keys));
+    const found = await Promise.all([
+      this.#cometBft.newKey(isRestored),
+      ...started.map((keys) => keys.newKey(isRestored, this.#cometBft.home)),
+    ]);
+    return found.find((one) => one !== null) ?? null;
+  }
+}

@@ -1,0 +1,146 @@
+import { readlink } from 'node:fs/promises';
+import { basename, resolve } from 'node:path';
+import { addedKeys, type KeyInventory, SEALED, withLoaded } from '@hoodcloud/domain/guards/key-inventory';
+import { changedKeySetting, type KeySetting } from '@hoodcloud/domain/guards/key-settings';
+import { ageMs, type ProcessIdentity } from '../../host/process-table.ts';
+import type { KeysInUse } from '../../lifecycle/managed-service.ts';
+import type { StateFile } from '../../lifecycle/state-file.ts';
+import { invocationOf } from '../cometbft/node-config.ts';
+import { commandDefinition, type StartDefinition, settingsOf } from './start-definition.ts';
+import { type KeyPlaces, StoredKeys } from './stored-keys.ts';
+
+/** A start script, or the client itself, may write keys for this long after its start. */
+const STARTING_MS = 10_000;
+/** A start script may take this long to start the client. */
+const SETTLING_MS = 60_000;
+const SIGNING_PROGRAM = /^(vc$|nimbus|teku|tech\.pegasys\.teku|polkadot|fdctl|(\w+[-_])?validator($|[-_.]))/;
+
+/** What the last process of a service was started with. */
+export interface StartedWith extends KeyInventory {
+  readonly process: string;
+  /** Null for a program that cannot sign. */
+  readonly settings: readonly KeySetting[] | null;
+  readonly userHome: string | undefined;
+  readonly places: KeyPlaces;
+  /** Those of `loaded` that no other node may have. */
+  readonly localKeys?: readonly string[] | undefined;
+}
+
+/** A unit, container or process. */
+export interface KeyedService {
+  readonly name: string;
+  readonly program: string;
+  readonly dataDir: string;
+  /** Whatever its command line says. */
+  readonly isValidatorClient: boolean;
+  readonly definition: () => Promise<StartDefinition | null>;
+  readonly record: StateFile<StartedWith | null>;
+}
+
+/** Compares what a service would load at its next start with what its last process was started with. */
+export class ServiceKeys {
+  readonly service: KeyedService;
+  readonly #stored = new StoredKeys();
+  #settled = '';
+
+  constructor(service: KeyedService) {
+    this.service = service;
+  }
+
+  /** @param isCometBft its key file is followed exactly, so only its settings matter here */
+  async follow(node: ProcessIdentity, isCometBft: boolean, inUse?: KeysInUse): Promise<void> {
+    const { record } = this.service;
+    const process = `${node.pid} ${node.startedAt}`;
+    const age = process === this.#settled ? SETTLING_MS : await ageMs(node);
+    if (process !== this.#settled) await this.#learn(process, node.pid, age, isCometBft);
+    if (age > SETTLING_MS) this.#settled = process;
+    // An earlier answer may be that of the previous process.
+    const known = inUse && !isCometBft && age > STARTING_MS ? record.read() : null;
+    if (inUse && known?.process === process && known.settings !== null)
+      await record.write({ ...withLoaded(known, inUse.all), localKeys: inUse.local });
+  }
+
+  async #learn(process: string, pid: number, age: number, isCometBft: boolean): Promise<void> {
+    const { record, program, dataDir, isValidatorClient } = this.service;
+    const startedAtMs = Date.now() - age;
+    const { args, environment } = await invocationOf(pid);
+    if (args.length === 0) return; // it has just exited
+    const last = record.read();
+    const same = last?.process === process ? last : null;
+    const isCommand = (word: string, index: number): boolean =>
+      !word.startsWith('-') && !(word.includes('/') && args[index - 1]?.startsWith('-'));
+    const hasKeystores =
+      !isCometBft && (isValidatorClient || args.filter(isCommand).some((word) => SIGNING_PROGRAM.test(basename(word))));
+    const definition = isCometBft || hasKeystores ? await this.service.definition() : null;
+    const userHome = environment.find((line) => line.startsWith('HOME='))?.slice('HOME='.length);
+    const running = definition && { ...commandDefinition([...environment, ...args]), hostPath: definition.hostPath };
+    const shown = running ? await settingsOf(running, program) : [];
+    const settings =
+      same?.settings ?? (definition && (await this.#inEffect(definition, { args, shown, userHome, startedAtMs })));
+    const cwd = await readlink(`/proc/${pid}/cwd`).catch(() => '/');
+    const pathsOf = (wanted: KeySetting['kind']): string[] =>
+      shown
+        .filter(({ kind }) => kind === wanted)
+        .map(({ value }) => resolve(cwd, value.replace(/:.*/, ''))) // Teku's passwords follow a colon
+        .map((path) => definition?.hostPath(path) ?? `/proc/${pid}/root${path}`);
+    const homes = hasKeystores ? [...new Set([dataDir, ...pathsOf('home')])] : [];
+    const places = { dataDir, homes, keys: hasKeystores ? pathsOf('keys') : [] };
+    // A key that is moved into place keeps its times, so the first look after the start is the one to believe.
+    const isFirstLook = JSON.stringify(same?.places) !== JSON.stringify(places);
+    if (!isFirstLook && same?.settings === settings && age > SETTLING_MS) return;
+    const earlier = new Set(last?.atStart.map(({ path, id }) => `${id} ${path}`));
+    const wasThere = (atMs: number): boolean => atMs < startedAtMs + STARTING_MS && (isFirstLook || atMs > startedAtMs);
+    const found = (await this.#stored.list(places))
+      .filter(({ path, id, writtenAtMs }) => (earlier.has(`${id} ${path}`) ? isFirstLook : wasThere(writtenAtMs)))
+      .map(({ path, id }) => ({ path, id }));
+    const atStart = [...(isFirstLook ? [] : (same?.atStart ?? [])), ...found];
+    await record.write({ dropped: [], ...same, process, settings, userHome, places, atStart });
+  }
+
+  /** Of a file that was edited after the start, only the process can tell what it said before. */
+  async #inEffect(definition: StartDefinition, { args, shown, userHome, startedAtMs }: Started): Promise<KeySetting[]> {
+    const defined = await settingsOf(definition, this.service.program, userHome);
+    const isShown = (value: string): boolean =>
+      /[$%`~]/.test(value) || [...args, ...shown.map((one) => one.value)].some((word) => word.includes(value));
+    const kept = defined.filter(({ editedAtMs, value }) => editedAtMs < startedAtMs || isShown(value));
+    // A wrapper may add flags of its own, so only a command that names the program shows that one was taken out.
+    const command = definition.parts.find(
+      ({ text }) => text.startsWith(`${args[0]} `) && !/[$%]|\bsh |bash /.test(text),
+    );
+    const isGone = ({ name, kind }: KeySetting): boolean =>
+      name.startsWith('--') && kind !== 'home' && !defined.some((one) => one.kind === kind);
+    const gone = command && command.editedAtMs > startedAtMs ? shown.filter(isGone) : [];
+    return [...kept, ...gone].map(({ kind, name, value }) => ({ kind, name, value }));
+  }
+
+  /** Where the next start would find another key, for a message; null if it would not. */
+  async newKey(isRestored: boolean, home?: string): Promise<string | null> {
+    const { record, program, dataDir } = this.service;
+    const known = record.read();
+    if (known === null) return null;
+    const [added] = addedKeys(known, await this.#stored.list(known.places), isRestored);
+    if (added) return added.path;
+    const definition = known.settings && (await this.service.definition());
+    if (known.settings === null || definition === null) return null;
+    const now = await settingsOf(definition, program, known.userHome);
+    const isOwnHome = (path: string): boolean => definition.hostPath(path) === (home ?? dataDir);
+    const changed = changedKeySetting({ before: known.settings, now, isOwnHome, isRestored });
+    return changed && `${changed.name} has changed`;
+  }
+
+  /** Null if its client has never listed its keys. */
+  async nextKeys(): Promise<string[] | null> {
+    const known = this.service.record.read();
+    if (known?.localKeys === undefined) return null;
+    const added = addedKeys(known, await this.#stored.list(known.places), false);
+    return [...known.localKeys, ...added.map(({ id }) => id).filter((id) => id !== SEALED)];
+  }
+}
+
+interface Started {
+  readonly args: readonly string[];
+  /** The settings in its arguments and variables. */
+  readonly shown: readonly KeySetting[];
+  readonly userHome: string | undefined;
+  readonly startedAtMs: number;
+}
