@@ -48,7 +48,7 @@ describe.skipIf(!dockerAvailable())('the tutorial "Your first rollout, in Docker
     await reader.untilNode(host.name, 'healthy', 'v0.38.17');
 
     await reader.saves('upgrades/dockerchain/v0.38.21.yaml', { [EXAMPLE_DIGESTS.new]: digestIn(second) });
-    expect(await reader.types('rollout plan')).toContain('v0.38.17 → v0.38.21');
+    expect(await reader.types('rollout plan', { exit: 4 })).toContain('v0.38.17 (1 node) → v0.38.21');
     expect(await reader.types('rollout create')).toMatch(/^Completed/m);
     expect(await runningImage()).toBe(digestIn(second));
 
