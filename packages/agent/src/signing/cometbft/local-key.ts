@@ -1,8 +1,9 @@
 import { realpath, stat } from 'node:fs/promises';
 import { dirname, isAbsolute } from 'node:path';
 import { topLevelString } from '../../discovery/live/top-level-string.ts';
+import { readSmall } from '../../host/read-small.ts';
 import type { KeySource } from '../../lifecycle/state-file.ts';
-import { readNodeConfig, readSmall } from './node-config.ts';
+import { readNodeConfig } from './node-config.ts';
 
 const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
 

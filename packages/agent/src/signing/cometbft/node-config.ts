@@ -1,8 +1,7 @@
-import { readFile, stat } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
 import { optionValues } from '../../discovery/commands/arguments.ts';
+import { readSmall } from '../../host/read-small.ts';
 
-const MAX_FILE_BYTES = 1 << 20;
 /** In a container, an init process and a script may stand above the node. */
 const WRAPPERS = 3;
 
@@ -53,10 +52,4 @@ export async function invocationOf(pid: number | null, depth: number = WRAPPERS)
     args: [...(await words('cmdline', '\0')), ...below.flatMap(({ args }) => args)],
     environment: [...below.flatMap(({ environment }) => environment), ...(await words('environ', '\0'))],
   };
-}
-
-/** Null unless it is a small regular file that can be read. A pipe, as some vaults provide, is the node's to read. */
-export async function readSmall(path: string, maxBytes: number = MAX_FILE_BYTES): Promise<Buffer | null> {
-  const found = await stat(path).catch(() => null);
-  return found?.isFile() && found.size <= maxBytes ? readFile(path).catch(() => null) : null;
 }

@@ -6,9 +6,9 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadedKeyFile, stateFile } from '../../lifecycle/state-file.ts';
 import { ComponentProbes } from '../../probes/component-probes.ts';
+import { definitionInUnitFiles } from '../../runtime/systemd/unit-definition.ts';
 import { KeyFileWatch } from '../cometbft/key-file-watch.ts';
 import { ComponentKeys } from './component-keys.ts';
-import { definitionInUnitFiles } from './start-definition.ts';
 
 const [A, B] = ['a', 'b'].map((digit) => digit.repeat(16));
 const keystore = (id) => JSON.stringify({ crypto: { checksum: {} }, pubkey: id?.repeat(6), version: 4 });

@@ -5,8 +5,9 @@ import { changedKeySetting, type KeySetting } from '@hoodcloud/domain/guards/key
 import { ageMs, type ProcessIdentity } from '../../host/process-table.ts';
 import type { KeysInUse } from '../../lifecycle/managed-service.ts';
 import type { StateFile } from '../../lifecycle/state-file.ts';
+import { commandDefinition, type StartDefinition } from '../../runtime/contract/start-definition.ts';
 import { invocationOf } from '../cometbft/node-config.ts';
-import { commandDefinition, type StartDefinition, settingsOf } from './start-definition.ts';
+import { settingsOf } from './defined-settings.ts';
 import { type KeyPlaces, StoredKeys } from './stored-keys.ts';
 
 /** A start script, or the client itself, may write keys for this long after its start. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { opendir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { SEALED, type StoredKey } from '@hoodcloud/domain/guards/key-inventory';
-import { readSmall } from '../cometbft/node-config.ts';
+import { readSmall } from '../../host/read-small.ts';
 
 /** Of NEAR, Avalanche and Aptos, in or beside the data directory. */
 const IDENTITIES = ['validator_key.json', 'staking/staker.crt', 'keys/validator-identity.yaml'];
