@@ -188,10 +188,14 @@ export class Failover {
   }
 }
 
-async function expectStandbyRefuses(pair: StandbyPair, version: string): Promise<void> {
+async function expectStandbyRefuses(
+  pair: StandbyPair,
+  version: string,
+  why = 'may load another validator key',
+): Promise<void> {
   const patch = await rollOut(pair, 'v1', version, {}, ...TOGETHER);
   const { rowOf, status } = await untilRollout(pair, patch, 'to stop', (rollout) => rollout.status !== 'running');
-  expect(rowOf(pair.b)?.error_message).toContain('load another validator key');
+  expect(rowOf(pair.b)?.error_message).toContain(why);
   if (status === 'paused') await pair.plane.hoodctl.does('rollout', 'cancel', patch.id, '--reason', 'a test');
 }
 
@@ -203,6 +207,25 @@ export async function expectKeyInUnitIsNotLoaded(pair: StandbyPair): Promise<voi
   await b.host.writeFile(dropIn, '[Service]\nEnvironment=FORKD_PRIV_VALIDATOR_KEY_FILE=config/real.json\n');
   await expectStandbyRefuses(pair, 'v1.0.1-rc1').finally(() => b.host.sh(`rm ${dropIn}; systemctl daemon-reload`));
   expect(await blocksWithEvidence(pair)).toEqual([]);
+}
+
+/** The standby's unit puts the key in place at its next start, which nothing shows beforehand. */
+export async function expectKeyOfStartDoesNotSign(pair: StandbyPair): Promise<void> {
+  const { host } = pair.b;
+  const [dropIn, keyFile] = ['/etc/systemd/system/forkd.service.d/key.conf', `${home}/config/priv_validator_key.json`];
+  await host.writeFile('/etc/real.json', await pair.a.host.readFile(keyFile));
+  await host.writeFile(
+    dropIn,
+    `[Service]\nBindReadOnlyPaths=/etc/real.json:${keyFile}\nRestart=always\nRestartSec=0\n`,
+  );
+  await expectStandbyRefuses(pair, 'v1.0.1-rc2', 'was stopped at once');
+  expect(await host.sh('systemctl show forkd -p MainPID')).toContain('MainPID=0');
+  expect(JSON.parse(await host.readFile(`${home}/data/priv_validator_state.json`))).toMatchObject({ height: '0' });
+  await host.sh(`rm ${dropIn}; systemctl daemon-reload`);
+  await host.must('node', AGENT_ON_HOST.program, 'start-node', 'forkd');
+  await until('the standby to be healthy', async () =>
+    /\bhealthy/.test((await pair.plane.hoodctl.run('node', 'show', host.name)).stdout),
+  );
 }
 
 /** Copies the key to a running standby while the primary signs, tries a patch and a start, and leaves the standby stopped. */

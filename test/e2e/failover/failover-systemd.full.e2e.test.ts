@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest';
 import {
   expectEarlyCopyIsNotLoaded,
   expectKeyInUnitIsNotLoaded,
+  expectKeyOfStartDoesNotSign,
   Failover,
   untilCrossedLate,
 } from './failover-steps.ts';
@@ -23,6 +24,8 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
   afterAll(() => pair?.dispose());
 
   it('is not joined by a standby whose unit now names the key', () => expectKeyInUnitIsNotLoaded(pair));
+
+  it('is not joined by a standby whose start brings the key', () => expectKeyOfStartDoesNotSign(pair));
 
   it('is not joined by a standby that got the key too early', () => expectEarlyCopyIsNotLoaded(pair));
 

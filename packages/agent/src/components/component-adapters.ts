@@ -19,6 +19,7 @@ import { unitDefinition } from '../runtime/systemd/unit-definition.ts';
 import { AgentAdapter } from '../self-upgrade/agent-adapter.ts';
 import { isOwnComponent } from '../self-upgrade/own-component.ts';
 import { KeyFileWatch } from '../signing/cometbft/key-file-watch.ts';
+import { RivalKeys } from '../signing/cometbft/rival-keys.ts';
 import { doubleSignCheckOf } from '../signing/cometbft/sign-check-height.ts';
 import { ComponentKeys } from '../signing/keys/component-keys.ts';
 import type { KeyedService } from '../signing/keys/service-keys.ts';
@@ -104,6 +105,7 @@ export function componentFor(config: AgentConfig, component: ComponentConfig, sh
   const services = isOwnComponent(component) ? [] : restartedWith(config, component, shared.systemctl);
   const keys = new ComponentKeys(
     new KeyFileWatch(node, loadedKeyFile(config.state_dir, binaryName)),
+    new RivalKeys(node, stateFile(join(config.state_dir, 'rival-keys', `${binaryName}.json`))),
     services.map((service) => ({
       ...service,
       program: binaryName,

@@ -136,9 +136,10 @@ export async function reportOn(
 
 function keysInUse({ signing }: SigningFields = {}): KeysInUse | undefined {
   const local = signing?.localKeys?.ids;
-  if (!local || !signing.keys) return undefined;
+  if (!signing?.keys) return undefined;
   // On Ethereum the identity is only a digest of the list.
-  return { local, all: signing.unit === 'epoch' ? local : [signing.keys.identity ?? ''] };
+  const all = signing.unit === 'epoch' ? local : [signing.keys.identity ?? ''];
+  return all && { local, all };
 }
 
 async function wireCheckpoints({

@@ -94,7 +94,7 @@ export function cpuWaitMs(pid: number): number {
   return Math.max(0, ...[...familyOf(pid)].flatMap(threadsOf).map((thread) => schedulerTimes(thread).waitedMs));
 }
 
-function familyOf(pid: number): Set<number> {
+export function familyOf(pid: number): Set<number> {
   const family = new Set([pid]);
   for (const member of family) {
     for (const child of childrenOf(member)) if (family.size < PROCESSES_COUNTED) family.add(child);
@@ -102,7 +102,7 @@ function familyOf(pid: number): Set<number> {
   return family;
 }
 
-function threadsOf(pid: number): string[] {
+export function threadsOf(pid: number): string[] {
   return (orNullOn(GONE, () => readdirSync(`/proc/${pid}/task`)) ?? []).slice(0, THREADS_SEARCHED);
 }
 

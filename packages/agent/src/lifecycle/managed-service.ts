@@ -26,8 +26,17 @@ const FRESH_MS = 1_000;
 export interface KeysInUse {
   readonly all: readonly string[];
   /** Without an identity that has no stake. */
-  readonly local: readonly string[];
+  readonly local: readonly string[] | undefined;
 }
+
+export interface ForeignKey {
+  readonly pid: number;
+  /** Its address or file. */
+  readonly key: string;
+}
+
+/** Looks at a service that is being started. `unknown`: its node has no process yet. */
+export type StartCheck = (status: RuntimeStatus) => Promise<ForeignKey | 'own' | 'unknown'>;
 
 /** Notices a key that was put on the disk after the node's last start, as in the preparation of a failover. */
 export interface KeyWatch {
@@ -40,6 +49,8 @@ export interface KeyWatch {
    * @param isRestored what an undo has put back does not count
    */
   newKey(isRestored?: boolean): Promise<string | null>;
+  /** Call it before the start, because it compares with what is known then. Null if there is nothing to look for. */
+  startCheck?(): StartCheck | null;
 }
 
 export interface ServiceParts {

@@ -4,6 +4,7 @@ import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
+import { unlessForeignKey } from './foreign-key.ts';
 import { keepDown } from './keep-down.ts';
 import { awaitKeyCheck, endKeyCheck, type KeyCheck } from './key-check.ts';
 import type { ManagedService } from './managed-service.ts';
@@ -43,6 +44,7 @@ export async function startService(service: ManagedService, request: StartReques
     await (isAutomatic ? awaitRules(service) : takeOver(service, request));
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
   } catch (error) {
+    if (request.purpose === 'undo' && describeError(error).code === 'key_replaced') return 'left_down';
     const hasEnded = isAutomatic && describeError(error).code === 'start_failed';
     if (!hasEnded || !(await wasStoppedByHand(service).catch(() => false))) throw error;
     await service.set('stopped');
@@ -69,12 +71,18 @@ async function tryStart(service: ManagedService, request: StartRequest): Promise
     hasRun = true;
   };
   const start = { ...request, runtime, onRunning, signal: timeoutSignal(startMs + stableMs) };
+  const launch = (until: AbortSignal): Promise<void> =>
+    runtime.start({ signal: until, stableMs, toleratedRestarts, leaveActivating: isAutomatic });
   while (!isAutomatic || (await mayStart(service, purpose))) {
-    const starting = runtime.start({ signal, stableMs, toleratedRestarts, leaveActivating: isAutomatic });
     // An operator may be repairing a service whose binary agent.yaml no longer describes.
     const watched = isAutomatic
-      ? watchNode(start, wanted, starting)
-      : starting.then(onRunning).then(() => runtime.status());
+      ? unlessForeignKey(service, signal, (calledOff) => {
+          const until = (end: AbortSignal): AbortSignal => AbortSignal.any([end, calledOff]);
+          return watchNode({ ...start, signal: until(start.signal) }, wanted, launch(until(signal)));
+        })
+      : launch(signal)
+          .then(onRunning)
+          .then(() => runtime.status());
     const status = await watched.finally(async () => {
       // From here on, a service that is found stopped was stopped by somebody else.
       if (hasRun && (await service.shouldRun())) await service.set('run');

@@ -1,3 +1,6 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IfDown, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
@@ -344,6 +347,15 @@ describe('a node that was given another key after its start', () => {
     const result = await agent.send(UPGRADE, {}, at('before:start_node', copyKey));
     expect(result).toMatchObject({ errorCode: 'key_replaced', leftStopped: true });
     expect(agent.starts()).toBe(0);
+  });
+
+  it('is stopped at once and left down if its start brings the key', async () => {
+    const { agent } = await standby();
+    const node = spawn('sleep', ['60']);
+    const exited = once(node, 'exit');
+    agent.keys.startCheck = () => async () => (agent.starts() > 0 ? { pid: node.pid, key: 'AA' } : 'unknown');
+    expect(await agent.send(UPGRADE, {})).toMatchObject({ errorCode: 'key_replaced', leftStopped: true });
+    expect([agent.starts(), await exited]).toEqual([1, [null, 'SIGTERM']]);
   });
 
   const BAN = { binaryName: 'node', holder: 'other', holderRuns: true };

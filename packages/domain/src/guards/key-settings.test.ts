@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { addedKeys, withLoaded } from './key-inventory.ts';
 import { changedKeySetting, keySettingsIn } from './key-settings.ts';
 
+const BY_ROLE = 'DIR=/own\nif [ "$ROLE" = failover ]; then\n DIR=/other\nfi\nexec gaiad start --home "$DIR"';
 const valuesIn = (text) => keySettingsIn(text, 'gaiad').map(({ value }) => value);
 
 it.each([
@@ -25,6 +26,9 @@ it.each([
   ['--priv_validator_key_file k', '', true, false],
   ['--priv_validator_laddr tcp://a', '', true, false],
   ['--home /own', '', true, false],
+  [`ROLE=normal\n${BY_ROLE}`, `ROLE=failover\n${BY_ROLE}`, true, true],
+  [BY_ROLE, BY_ROLE.replace('/own', '/other'), true, true],
+  [BY_ROLE, `LOG=debug\n${BY_ROLE} --log $LOG`, false, false],
   ['', '--home /own', false, false],
   ['--home ~/own', '--home /own', false, false],
   ['--datadir /a', '--data-dir=/a --log debug', false, false],

@@ -17,6 +17,9 @@ const VALUE = String.raw`"[^"\n]*"|'[^'\n]*'|\[[^\]]*\]|[^\s"';-][^\s"';]*`;
 const FLAG = new RegExp(String.raw`(?<![\w-])(--[\w.-]+)["']?(?:(?:[=:]|[ \t]+)(${VALUE}))?`, 'g');
 /** The value is not consumed, because that of `Environment=` is an assignment too. */
 const ASSIGNMENT = new RegExp(String.raw`(?<![\w./-])([A-Za-z][\w.-]*)["']?[ \t]*[=:][ \t]*(?=(${VALUE}))`, 'g');
+const CONDITION = /^[ \t]*(if|elif|case|test|\[+) .*/gm;
+/** Like a variable that is not assigned, a value with this is not literal. */
+const OR = '$|';
 
 /**
  * Reads flags, variables and config entries alike, so the text may be a unit, a script or a config file.
@@ -24,15 +27,25 @@ const ASSIGNMENT = new RegExp(String.raw`(?<![\w./-])([A-Za-z][\w.-]*)["']?[ \t]
  * @param context a text that assigns the variables which this one uses
  */
 export function keySettingsIn(text: string, program: string, context: string = text): KeySetting[] {
-  const variables = new Map(pairsIn(context, ASSIGNMENT));
-  const expand = (value: string): string =>
-    value.replace(/\$\{(\w+)\}|\$(\w+)|%h/g, (all, braced, bare) => variables.get(braced ?? bare ?? 'HOME') ?? all);
+  const assigned = pairsIn(context, ASSIGNMENT);
+  const expandOnce = (value: string): string =>
+    value.replace(/\$\{(\w+)(?::?-[^}]*)?\}|\$(\w+)|%h/g, (all, braced, bare) => {
+      const values = new Set(assigned.filter(([name]) => name === (braced ?? bare ?? 'HOME')).map(([, one]) => one));
+      return values.size === 0 ? all : [...values].join(OR);
+    });
+  const expand = (value: string): string => {
+    const expanded = expandOnce(expandOnce(value));
+    if (!expanded.includes(OR)) return expanded;
+    // Which value applies is known only when the script runs, so whatever decides that counts too.
+    const conditions = expandOnce(context.match(CONDITION)?.join() ?? '');
+    return `${expanded}${OR}${conditions}`.replace(/[\s,]/g, '');
+  };
   return [...pairsIn(text, FLAG), ...pairsIn(text, ASSIGNMENT)].flatMap(([name, given]): KeySetting[] => {
     // A Polkadot standby may have the session keys, and lack only this.
     if (name === '--validator') return [{ kind: 'keys', name, value: name }];
     const isHome = name === '--home' || plain(name) === `${plain(program)}home`;
     const kind = isHome ? 'home' : NAMES.find(([, pattern]) => pattern.test(plain(name)))?.[0];
-    const values = expand(expand(given)).split(',');
+    const values = expand(given).split(',');
     const cleaned = values.map((one) => one.trim().replace(/(?<=.)\/$/, '')).filter((one) => one !== '');
     return kind === undefined ? [] : cleaned.map((value) => ({ kind, name, value }));
   });

@@ -20,15 +20,22 @@ export async function isLocalKey(address: string, pid: number | null, dataDir?: 
 
 /** Null if the process has no CometBFT config. Never rejects. */
 export async function keySourceOf(pid: number | null, dataDir?: string): Promise<KeySource | null> {
+  const source = await liveKeySource(pid, dataDir);
+  if (source === null) return null;
+  const { home, root } = source;
+  const homes = [...(dataDir === undefined ? [] : [dataDir, dirname(dataDir)]), await realpath(home).catch(() => home)];
+  return { ...source, home: await lastingPath(home, homes), root: await lastingPath(root, ['/']) };
+}
+
+/** The same in paths that end with the process, and that show its own mounts. */
+export async function liveKeySource(pid: number | null, dataDir?: string): Promise<KeySource | null> {
   const config = await readNodeConfig(pid, dataDir);
   if (config === null) return null;
-  const { home, given } = config;
-  const homes = [...(dataDir === undefined ? [] : [dataDir, dirname(dataDir)]), await realpath(home).catch(() => home)];
-  const signer = given('priv_validator_laddr');
+  const signer = config.given('priv_validator_laddr');
   return {
-    home: await lastingPath(home, homes),
-    root: pid === null ? '/' : await lastingPath(`/proc/${pid}/root`, ['/']),
-    keyFile: given('priv_validator_key_file'),
+    home: config.home,
+    root: pid === null ? '/' : `/proc/${pid}/root`,
+    keyFile: config.given('priv_validator_key_file'),
     hasSigner: signer === undefined ? undefined : signer !== '',
   };
 }

@@ -8,6 +8,7 @@ import { loadedKeyFile, stateFile } from '../../lifecycle/state-file.ts';
 import { ComponentProbes } from '../../probes/component-probes.ts';
 import { definitionInUnitFiles } from '../../runtime/systemd/unit-definition.ts';
 import { KeyFileWatch } from '../cometbft/key-file-watch.ts';
+import { RivalKeys } from '../cometbft/rival-keys.ts';
 import { ComponentKeys } from './component-keys.ts';
 
 const [A, B] = ['a', 'b'].map((digit) => digit.repeat(16));
@@ -46,9 +47,10 @@ async function running(command, files = {}, { needsReload = false } = {}) {
     definition: () => definitionInUnitFiles([at('@/unit'), at('@/drop-in')], needsReload, at('@/launcher')),
     record: stateFile(at('@/record.json')),
   };
+  const node = { probes: new ComponentProbes({}), dataDir };
   // A new one each time, as after a restart of the agent.
   const watch = () =>
-    new ComponentKeys(new KeyFileWatch({ probes: new ComponentProbes({}), dataDir }, loadedKeyFile(root, 'n')), [
+    new ComponentKeys(new KeyFileWatch(node, loadedKeyFile(root, 'n')), new RivalKeys(node, stateFile(at('@/r'))), [
       service,
     ]);
   const status = { state: 'running', wantedRunning: true, mainPid: child.pid, mainPidStartedAt: (uptime() - 20) * 100 };
@@ -101,6 +103,16 @@ it('accepts an identity that Agave was switched to while it ran', async () => {
   const { put, look } = await running('agave-validator --identity @/id.json');
   await put('id.json', keyPair(VOTE[0]));
   expect([await look(), await look([VOTE[1]])]).toEqual(['id.json', null]);
+});
+
+it('sees a key that is fetched during the start, and not one that is only moved', async () => {
+  const { put, look, watch, status } = await running('vc', { 'data/validators/a.json': keystore(A) });
+  await look();
+  const check = watch().startCheck();
+  await put('data/keystores/a.json', keystore(A));
+  expect(await check(status)).toBe('own');
+  await put('data/keystores/b.json', keystore(B));
+  expect(await check(status)).toMatchObject({ pid: status.mainPid });
 });
 
 it('ignores keystores in the directory of a program that loads none', async () => {

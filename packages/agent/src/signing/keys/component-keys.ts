@@ -1,18 +1,21 @@
 import { oneAtATime } from '../../host/timers.ts';
-import type { KeysInUse, KeyWatch } from '../../lifecycle/managed-service.ts';
+import type { KeysInUse, KeyWatch, StartCheck } from '../../lifecycle/managed-service.ts';
 import { isMeantToRun, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import type { KeyFileWatch } from '../cometbft/key-file-watch.ts';
+import type { RivalKeys } from '../cometbft/rival-keys.ts';
 import { type KeyedService, ServiceKeys } from './service-keys.ts';
 
 /** Watches the keys of every service that an upgrade of one component restarts. */
 export class ComponentKeys implements KeyWatch {
   readonly #cometBft: KeyFileWatch;
+  readonly #rivals: RivalKeys;
   readonly #services: readonly ServiceKeys[];
   readonly #inOrder = oneAtATime();
   /** Other units that their operator has stopped. An upgrade does not start them. */
   readonly #leftStopped = new Set<ServiceKeys>();
 
-  constructor(cometBft: KeyFileWatch, services: readonly KeyedService[]) {
+  constructor(cometBft: KeyFileWatch, rivals: RivalKeys, services: readonly KeyedService[]) {
+    this.#rivals = rivals;
     this.#cometBft = cometBft;
     this.#services = services.map((service) => new ServiceKeys(service));
   }
@@ -30,6 +33,17 @@ export class ComponentKeys implements KeyWatch {
         await keys.follow(node, this.#cometBft.home !== undefined, inUse);
       }
     });
+    if (status.state === 'running' && status.mainPid !== null) await this.#rivals.follow(status.mainPid, inUse?.all[0]);
+  }
+
+  startCheck(): StartCheck | null {
+    const checks = this.#services.flatMap((keys) => keys.startCheck() ?? []);
+    const ofCometBft = this.#rivals.startCheck();
+    if (ofCometBft !== null || checks.length === 0) return ofCometBft;
+    return async (status) => {
+      const seen = await Promise.all(checks.map((check) => check(status)));
+      return seen.find((one) => typeof one === 'object') ?? 'own';
+    };
   }
 
   async nextKeys(): Promise<readonly string[] | null> {

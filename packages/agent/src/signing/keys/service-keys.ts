@@ -1,20 +1,17 @@
-import { readlink } from 'node:fs/promises';
-import { basename, resolve } from 'node:path';
 import { addedKeys, type KeyInventory, SEALED, withLoaded } from '@hoodcloud/domain/guards/key-inventory';
 import { changedKeySetting, type KeySetting } from '@hoodcloud/domain/guards/key-settings';
 import { ageMs, type ProcessIdentity } from '../../host/process-table.ts';
-import type { KeysInUse } from '../../lifecycle/managed-service.ts';
+import type { KeysInUse, StartCheck } from '../../lifecycle/managed-service.ts';
 import type { StateFile } from '../../lifecycle/state-file.ts';
-import { commandDefinition, type StartDefinition } from '../../runtime/contract/start-definition.ts';
-import { invocationOf } from '../cometbft/node-config.ts';
+import type { StartDefinition } from '../../runtime/contract/start-definition.ts';
 import { settingsOf } from './defined-settings.ts';
+import { type DefinedService, type ProcessStart, readStart } from './process-start.ts';
 import { type KeyPlaces, StoredKeys } from './stored-keys.ts';
 
 /** A start script, or the client itself, may write keys for this long after its start. */
 const STARTING_MS = 10_000;
 /** A start script may take this long to start the client. */
 const SETTLING_MS = 60_000;
-const SIGNING_PROGRAM = /^(vc$|nimbus|teku|tech\.pegasys\.teku|polkadot|fdctl|(\w+[-_])?validator($|[-_.]))/;
 
 /** What the last process of a service was started with. */
 export interface StartedWith extends KeyInventory {
@@ -27,14 +24,7 @@ export interface StartedWith extends KeyInventory {
   readonly localKeys?: readonly string[] | undefined;
 }
 
-/** A unit, container or process. */
-export interface KeyedService {
-  readonly name: string;
-  readonly program: string;
-  readonly dataDir: string;
-  /** Whatever its command line says. */
-  readonly isValidatorClient: boolean;
-  readonly definition: () => Promise<StartDefinition | null>;
+export interface KeyedService extends DefinedService {
   readonly record: StateFile<StartedWith | null>;
 }
 
@@ -62,30 +52,14 @@ export class ServiceKeys {
   }
 
   async #learn(process: string, pid: number, age: number, isCometBft: boolean): Promise<void> {
-    const { record, program, dataDir, isValidatorClient } = this.service;
+    const { record } = this.service;
     const startedAtMs = Date.now() - age;
-    const { args, environment } = await invocationOf(pid);
+    const { args, shown, userHome, definition, places } = await readStart(this.service, pid, isCometBft);
     if (args.length === 0) return; // it has just exited
     const last = record.read();
     const same = last?.process === process ? last : null;
-    const isCommand = (word: string, index: number): boolean =>
-      !word.startsWith('-') && !(word.includes('/') && args[index - 1]?.startsWith('-'));
-    const hasKeystores =
-      !isCometBft && (isValidatorClient || args.filter(isCommand).some((word) => SIGNING_PROGRAM.test(basename(word))));
-    const definition = isCometBft || hasKeystores ? await this.service.definition() : null;
-    const userHome = environment.find((line) => line.startsWith('HOME='))?.slice('HOME='.length);
-    const running = definition && { ...commandDefinition([...environment, ...args]), hostPath: definition.hostPath };
-    const shown = running ? await settingsOf(running, program) : [];
     const settings =
-      same?.settings ?? (definition && (await this.#inEffect(definition, { args, shown, userHome, startedAtMs })));
-    const cwd = await readlink(`/proc/${pid}/cwd`).catch(() => '/');
-    const pathsOf = (wanted: KeySetting['kind']): string[] =>
-      shown
-        .filter(({ kind }) => kind === wanted)
-        .map(({ value }) => resolve(cwd, value.replace(/:.*/, ''))) // Teku's passwords follow a colon
-        .map((path) => definition?.hostPath(path) ?? `/proc/${pid}/root${path}`);
-    const homes = hasKeystores ? [...new Set([dataDir, ...pathsOf('home')])] : [];
-    const places = { dataDir, homes, keys: hasKeystores ? pathsOf('keys') : [] };
+      same?.settings ?? (definition && (await this.#inEffect(definition, { args, shown, userHome }, startedAtMs)));
     // A key that is moved into place keeps its times, so the first look after the start is the one to believe.
     const isFirstLook = JSON.stringify(same?.places) !== JSON.stringify(places);
     if (!isFirstLook && same?.settings === settings && age > SETTLING_MS) return;
@@ -99,7 +73,11 @@ export class ServiceKeys {
   }
 
   /** Of a file that was edited after the start, only the process can tell what it said before. */
-  async #inEffect(definition: StartDefinition, { args, shown, userHome, startedAtMs }: Started): Promise<KeySetting[]> {
+  async #inEffect(
+    definition: StartDefinition,
+    { args, shown, userHome }: Pick<ProcessStart, 'args' | 'shown' | 'userHome'>,
+    startedAtMs: number,
+  ): Promise<KeySetting[]> {
     const defined = await settingsOf(definition, this.service.program, userHome);
     const isShown = (value: string): boolean =>
       /[$%`~]/.test(value) || [...args, ...shown.map((one) => one.value)].some((word) => word.includes(value));
@@ -129,6 +107,20 @@ export class ServiceKeys {
     return changed && `${changed.name} has changed`;
   }
 
+  /** For keystores, which no client makes up by itself. Null for a program that loads none. */
+  startCheck(): StartCheck | null {
+    const known = this.service.record.read();
+    if (known === null || known.places.homes.length === 0) return null;
+    return async (status) => {
+      const { mainPid, nodeProcess } = status.companions?.find(({ unit }) => unit === this.service.name) ?? status;
+      const pid = nodeProcess?.pid ?? mainPid;
+      if (pid === null) return 'own';
+      const found = await this.#stored.list((await readStart(this.service, pid, false)).places);
+      const added = addedKeys(known, found, true).find(({ id }) => id === SEALED || /^[\da-f]{16}$/.test(id));
+      return added ? { pid, key: added.path } : 'own';
+    };
+  }
+
   /** Null if its client has never listed its keys. */
   async nextKeys(): Promise<string[] | null> {
     const known = this.service.record.read();
@@ -136,12 +128,4 @@ export class ServiceKeys {
     const added = addedKeys(known, await this.#stored.list(known.places), false);
     return [...known.localKeys, ...added.map(({ id }) => id).filter((id) => id !== SEALED)];
   }
-}
-
-interface Started {
-  readonly args: readonly string[];
-  /** The settings in its arguments and variables. */
-  readonly shown: readonly KeySetting[];
-  readonly userHome: string | undefined;
-  readonly startedAtMs: number;
 }

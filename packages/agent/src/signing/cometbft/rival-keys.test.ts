@@ -1,0 +1,59 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { stateFile } from '../../lifecycle/state-file.ts';
+import { ComponentProbes } from '../../probes/component-probes.ts';
+import { addressOf, ValidatorRpcServer } from '../../testing/validator-rpc-server.ts';
+import { RivalKeys } from './rival-keys.ts';
+
+/** The validator is on the second page of its set. */
+const [STAKED, SPARE] = [addressOf('validator'), addressOf('spare')];
+const SIGNER = 'priv_validator_laddr = "tcp://127.0.0.1:1"';
+
+async function node() {
+  const home = await mkdtemp(join(tmpdir(), 'rivals-'));
+  const server = await new ValidatorRpcServer().listen();
+  for (const folder of ['config', 'data/state.db']) await mkdir(join(home, folder), { recursive: true });
+  // Only its open database shows its home.
+  const script = `fs.openSync('${home}/data/state.db/LOCK', 'w'); console.log(); process.stdin.resume()`;
+  const child = spawn(process.execPath, ['-e', script, 'start']);
+  onTestFinished(() => Promise.all([child.kill(), server.close(), rm(home, { recursive: true })]));
+  await once(child.stdout, 'data');
+  const give = async (address, config = '') => {
+    await writeFile(join(home, 'config/config.toml'), config);
+    await writeFile(join(home, 'config/priv_validator_key.json'), JSON.stringify({ address }));
+  };
+  const probes = new ComponentProbes({ endpoints: { rpc: { url: server.url } } });
+  const rivals = new RivalKeys({ probes }, stateFile(join(home, 'rivals.json')));
+  return {
+    give,
+    follow: (own) => rivals.follow(child.pid, own),
+    check: () => rivals.startCheck()({ mainPid: child.pid }),
+  };
+}
+
+it.each([
+  ["a standby gets the validator's key", [SPARE], [STAKED], true],
+  ['a remote signer gives way to a key file', [STAKED, SIGNER], [STAKED], true],
+  ['a validator keeps its key', [STAKED], [STAKED], false],
+  ['a sentry makes a new key', [SPARE], [addressOf('new')], false],
+  ['a remote signer stays', [STAKED, SIGNER], [STAKED, SIGNER], false],
+])('%s', async (_, before, after, isForeign) => {
+  const { give, follow, check } = await node();
+  await give(...before);
+  await follow(before[0]);
+  await give(...after);
+  expect(await check()).toEqual(isForeign ? { pid: expect.any(Number), key: STAKED } : 'own');
+});
+
+it('accepts the key with which an operator has started the node, before that has answered', async () => {
+  const { give, follow, check } = await node();
+  await give(SPARE);
+  await follow(SPARE);
+  await give(STAKED);
+  await follow();
+  expect(await check()).toBe('own');
+});

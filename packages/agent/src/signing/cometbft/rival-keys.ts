@@ -1,0 +1,91 @@
+import { readdir, readlink } from 'node:fs/promises';
+import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
+import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
+import { SdkNode } from '../../governance/sdk-node.ts';
+import { commandLineOf, familyOf, threadsOf } from '../../host/process-table.ts';
+import type { StartCheck } from '../../lifecycle/managed-service.ts';
+import type { StateFile } from '../../lifecycle/state-file.ts';
+import type { SigningComponent } from '../signing-reader.ts';
+import { liveKeySource, readKeyFile } from './local-key.ts';
+
+const REFRESH_MS = 600_000;
+const ANSWER_MS = 5_000;
+const PAGE = 100;
+const MAX_PAGES = 20;
+
+/**
+ * The keys of the chain's validators, apart from the one that this node runs with. Any other new key is harmless, and
+ * some sentries make one at each start.
+ */
+export class RivalKeys {
+  readonly #component: SigningComponent;
+  readonly #stored: StateFile<readonly string[]>;
+  #asked = { mainPid: 0, own: '', atMs: 0 };
+
+  constructor(component: SigningComponent, stored: StateFile<readonly string[]>) {
+    this.#component = component;
+    this.#stored = stored;
+  }
+
+  /** @param own the address that the node has just answered with; without it, the node is asked nothing */
+  async follow(mainPid: number, own?: string): Promise<void> {
+    const asked = this.#asked;
+    const isCurrent = own === asked.own && Date.now() < asked.atMs + REFRESH_MS;
+    if (mainPid === asked.mainPid && isCurrent) return;
+    const live = await this.#liveKey(mainPid);
+    if (live === null) return;
+    const listed = own === undefined ? null : await this.#validators().catch(() => null);
+    // The key of a remote signer must not be loaded from a file either.
+    const allowed = live.address === null ? [] : [own ?? live.address];
+    await this.#stored.write((listed ?? this.#stored.read() ?? []).filter((one) => !allowed.includes(one)).sort());
+    if (own !== undefined && listed !== null) this.#asked = { mainPid, own, atMs: Date.now() };
+  }
+
+  /** Null if no rival is known. */
+  startCheck(): StartCheck | null {
+    const rivals = this.#stored.read() ?? [];
+    if (rivals.length === 0) return null;
+    return async ({ mainPid }) => {
+      const live = mainPid === null ? null : await this.#liveKey(mainPid);
+      if (live === null) return 'unknown';
+      return live.address !== null && rivals.includes(live.address) ? { pid: live.pid, key: live.address } : 'own';
+    };
+  }
+
+  /** The key file as the node's process sees it. The address is null for a remote signer. */
+  async #liveKey(mainPid: number): Promise<{ pid: number; address: string | null } | null> {
+    // A script may still add arguments, and has one thread.
+    const pid = [...familyOf(mainPid)].findLast(
+      (one) => /\0(start|node|run)\0/.test(commandLineOf(one) ?? '') && threadsOf(one).length > 1,
+    );
+    if (pid === undefined) return null;
+    const source =
+      (await liveKeySource(pid)) ??
+      (await liveKeySource(pid, await openHome(pid))) ??
+      (await liveKeySource(pid, this.#component.dataDir));
+    const file = source && (await readKeyFile(source));
+    // A process that has exited meanwhile showed no arguments.
+    return file && commandLineOf(pid) ? { pid, address: file === 'remote' ? null : file.address } : null;
+  }
+
+  async #validators(): Promise<string[]> {
+    const endpoint = this.#component.probes.endpoint('rpc');
+    const addresses: string[] = [];
+    for (let page = 1; endpoint !== null && page <= MAX_PAGES; page++) {
+      const query = { page: `${page}`, per_page: `${PAGE}` };
+      const result = asRecord(await new SdkNode(endpoint).call('validators', query, timeoutSignal(ANSWER_MS)));
+      const listed = Array.isArray(result?.validators) ? result.validators : [];
+      addresses.push(...listed.flatMap((entry) => asText(asRecord(entry)?.address) ?? []));
+      if (!(page * PAGE < Number(result?.total))) break;
+    }
+    return addresses;
+  }
+}
+
+/** A default home depends on the user. The node opens its databases there first, long before it signs. */
+async function openHome(pid: number): Promise<string | undefined> {
+  const open = (await readdir(`/proc/${pid}/fd`).catch(() => [])).filter((fd) => Number(fd) < 32);
+  const paths = await Promise.all(open.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')));
+  const [home] = paths.flatMap((path) => /^(.+)\/data\/\w+\.db\//.exec(path)?.[1] ?? []);
+  return home && `/proc/${pid}/root${home}`;
+}
