@@ -219,6 +219,8 @@ export async function expectKeyOfStartDoesNotSign(pair: StandbyPair): Promise<vo
     `[Service]\nBindReadOnlyPaths=/etc/real.json:${keyFile}\nRestart=always\nRestartSec=0\n`,
   );
   await expectStandbyRefuses(pair, 'v1.0.1-rc2', 'was stopped at once');
+  const byHand = await host.exec('node', AGENT_ON_HOST.program, 'start-node', 'forkd');
+  expect(byHand.stderr).toContain('was stopped at once');
   expect(await host.sh('systemctl show forkd -p MainPID')).toContain('MainPID=0');
   expect(JSON.parse(await host.readFile(`${home}/data/priv_validator_state.json`))).toMatchObject({ height: '0' });
   await host.sh(`rm ${dropIn}; systemctl daemon-reload`);

@@ -18,14 +18,15 @@ const STOP_MS = 60_000;
  */
 export async function unlessForeignKey<Result>(
   service: ManagedService,
+  check: StartCheck | null,
   deadline: AbortSignal,
   start: (calledOff: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const { runtime, keys } = service.parts;
   const [calledOff, ended] = [new AbortController(), new AbortController()];
-  const check = keys?.startCheck?.();
   // Whoever has started it meanwhile has chosen its key.
   if (!check || (await runtime.status()).state === 'running') return start(calledOff.signal);
+  const forget = keys?.snapshot?.();
   const starting = start(calledOff.signal);
   const settled = Promise.allSettled([starting]).then(() => ended.abort());
   const found = await lookUntil(service, check, ended.signal, deadline);
@@ -38,10 +39,13 @@ export async function unlessForeignKey<Result>(
   await Promise.allSettled([stop(), settled]);
   // The end of the start may have lifted the hold.
   await stop();
+  // A heartbeat may have taken that process for a person's start, and the key for the node's own.
+  await forget?.();
+  await service.set('key_replaced');
   await keepDown(service);
   throw new AgentError(
     'key_replaced',
-    `${runtime.serviceName()} was stopped at once, because it began with another validator key than before (${found.key}), and that key may be in use elsewhere: check its unit, start script and key files before you start it`,
+    `${runtime.serviceName()} was stopped at once, because it began with another validator key than before (${found.key}), and that key may be in use elsewhere: check its unit, start script and key files before you start it. If no other node runs with that key, use \`hoodcloud-agent start-node --force\``,
   );
 }
 

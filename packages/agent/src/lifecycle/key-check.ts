@@ -16,7 +16,8 @@ export interface KeyCheck extends Pick<Start, 'onProgress'> {
 /** The lack of a ban proves nothing if the key was copied a moment ago, or the agent has been out of touch. */
 export async function awaitKeyCheck(service: ManagedService, { onProgress, needsKeyCheck }: KeyCheck): Promise<void> {
   const { now, intent, keys, rules, runtime } = service.parts;
-  const maySign = service.isValidator || (await service.hasNewKey());
+  const wasHeldForKey = ['key_replaced', 'duplicate_key'].includes((await service.stored()).state);
+  const maySign = service.isValidator || wasHeldForKey || (await service.hasNewKey());
   if (!maySign || (await runtime.status()).state !== 'stopped') return;
   const key = (await keys?.nextKeys())?.[0];
   const known = rules.read();

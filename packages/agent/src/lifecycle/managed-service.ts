@@ -49,8 +49,13 @@ export interface KeyWatch {
    * @param isRestored what an undo has put back does not count
    */
   newKey(isRestored?: boolean): Promise<string | null>;
-  /** Call it before the start, because it compares with what is known then. Null if there is nothing to look for. */
-  startCheck?(): StartCheck | null;
+  /**
+   * Call it before the start, because it compares with what is known then. Null if there is nothing to look for.
+   * @param confirmed for a start by hand: the keys that the control plane has found unused
+   */
+  startCheck?(confirmed?: readonly string[]): StartCheck | null;
+  /** @returns what forgets all that is learnt from now on */
+  snapshot?(): () => Promise<unknown>;
 }
 
 export interface ServiceParts {

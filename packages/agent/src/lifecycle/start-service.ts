@@ -3,11 +3,12 @@ import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
+import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
 import { unlessForeignKey } from './foreign-key.ts';
 import { keepDown } from './keep-down.ts';
 import { awaitKeyCheck, endKeyCheck, type KeyCheck } from './key-check.ts';
-import type { ManagedService } from './managed-service.ts';
+import type { ManagedService, StartCheck } from './managed-service.ts';
 import { type Start, type StartBudgets, startFailed, watchNode } from './watch-node.ts';
 
 /** How long after the agent's start a validator's start waits for the control plane. */
@@ -71,18 +72,21 @@ async function tryStart(service: ManagedService, request: StartRequest): Promise
     hasRun = true;
   };
   const start = { ...request, runtime, onRunning, signal: timeoutSignal(startMs + stableMs) };
-  const launch = (until: AbortSignal): Promise<void> =>
-    runtime.start({ signal: until, stableMs, toleratedRestarts, leaveActivating: isAutomatic });
-  while (!isAutomatic || (await mayStart(service, purpose))) {
+  const launch = (calledOff: AbortSignal): Promise<RuntimeStatus> => {
+    const until = (end: AbortSignal): AbortSignal => AbortSignal.any([end, calledOff]);
+    const starting = runtime.start({
+      signal: until(signal),
+      stableMs,
+      toleratedRestarts,
+      leaveActivating: isAutomatic,
+    });
     // An operator may be repairing a service whose binary agent.yaml no longer describes.
-    const watched = isAutomatic
-      ? unlessForeignKey(service, signal, (calledOff) => {
-          const until = (end: AbortSignal): AbortSignal => AbortSignal.any([end, calledOff]);
-          return watchNode({ ...start, signal: until(start.signal) }, wanted, launch(until(signal)));
-        })
-      : launch(signal)
-          .then(onRunning)
-          .then(() => runtime.status());
+    return isAutomatic
+      ? watchNode({ ...start, signal: until(start.signal) }, wanted, starting)
+      : starting.then(onRunning).then(() => runtime.status());
+  };
+  while (!isAutomatic || (await mayStart(service, purpose))) {
+    const watched = unlessForeignKey(service, await startCheckOf(service, request), signal, launch);
     const status = await watched.finally(async () => {
       // From here on, a service that is found stopped was stopped by somebody else.
       if (hasRun && (await service.shouldRun())) await service.set('run');
@@ -94,6 +98,13 @@ async function tryStart(service: ManagedService, request: StartRequest): Promise
   }
   await keepDown(service);
   return 'left_down';
+}
+
+async function startCheckOf({ parts: { keys } }: ManagedService, request: StartRequest): Promise<StartCheck | null> {
+  if (keys?.startCheck === undefined) return null;
+  if (applies('run_intent', request.purpose)) return keys.startCheck();
+  // The control plane has confirmed only the keys that were on the disk.
+  return request.needsKeyCheck && !request.force ? keys.startCheck((await keys.nextKeys()) ?? []) : null;
 }
 
 async function mayStart(service: ManagedService, purpose: Purpose): Promise<boolean> {

@@ -358,6 +358,28 @@ describe('a node that was given another key after its start', () => {
     expect([agent.starts(), await exited]).toEqual([1, [null, 'SIGTERM']]);
   });
 
+  it.each([
+    ['another key than was confirmed', 'BB', {}, 'key_replaced'],
+    ['the confirmed key', 'AA', {}, 'running'],
+    ['any key, with --force', 'BB', { force: true }, 'running'],
+  ])('is started by hand, and begins with %s', async (_, key, flags, expected) => {
+    const { agent, stop, copyKey } = await standby();
+    const node = spawn('sleep', ['5']);
+    stop();
+    copyKey();
+    agent.keys.startCheck = (confirmed) => async () => (confirmed.includes(key) ? 'own' : { pid: node.pid, key });
+    const start = startService(agent.service(), {
+      purpose: 'by_hand',
+      wanted: null,
+      budgets: { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 },
+      onProgress: () => void rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: ['AA'] }),
+      needsKeyCheck: true,
+      ...flags,
+    });
+    expect(await start.catch(({ code }) => code)).toBe(expected);
+    node.kill();
+  });
+
   const BAN = { binaryName: 'node', holder: 'other', holderRuns: true };
   it.each([
     ['in use', { checkedKeys: ['AA'], bans: [BAN] }, true, 'duplicate_key', 1],

@@ -69,6 +69,15 @@ it('does not take a signer for stopped while its runtime cannot be read', async 
   await eventually(() => expect(old.rules()).toMatchObject({ bans: [{ ...ban, holderRuns: false }], checkedKeys: [] }));
 });
 
+it('does not call a signer stopped while its runtime cannot be read', async () => {
+  const { standby } = await failover(['AA']);
+  const turns = { standing: 'active', turns: 'SSS', lastTurn: 3n, currentTurn: 4n };
+  await standby.report(componentReport({ signing: { ...signing(['AA']).signing, ...turns } }));
+  await standby.report(UNREADABLE);
+  const node = await fixture.db.selectFrom('nodes').select('signing').where('id', '=', standby.nodeId).execute();
+  expect(node).toMatchObject([{ signing: { status: 'unknown', cause: UNREADABLE.metricsError } }]);
+});
+
 it('bans a stopped node that was given the key, although it has run more recently than the signer', async () => {
   const { old, standby, ban } = await failover(['AA']);
   await standby.report(down(true));

@@ -1,4 +1,5 @@
 import type { ComponentReport, SigningReport } from '@hoodcloud/contracts/wire/agent-v1';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { maskUrls } from '@hoodcloud/domain/release/masked-urls';
 import { type Signing, type SigningFacts, STANDINGS } from '@hoodcloud/domain/signing/signing';
 import { factsOfExpression, judgeSigning, type SignerNode } from '@hoodcloud/domain/signing/signing-status';
@@ -18,16 +19,20 @@ export function signingOf(
   { signs, sync_status, application_health }: Evaluation,
   { isStuck, leftBehind = 0, previous }: Omit<SignerNode, 'isRunning'> & { readonly previous: Signing | null },
 ): Signing | null {
+  // To call such a validator stopped would invite a failover beside it.
+  const unreadable = components.find(({ metricsError }) => metricsError.startsWith(UNREADABLE))?.metricsError;
+  const isRunning = application_health !== 'critical' || unreadable !== undefined;
   if (signs !== undefined) {
     const facts = factsOfExpression(signs, sync_status !== 'syncing', previous);
-    return judgeSigning(facts, { isRunning: application_health !== 'critical', isStuck }, previous);
+    return judgeSigning(facts, { isRunning, isStuck }, previous);
   }
   const [signer] = components.filter(({ signing }) => signing).sort((a, b) => rankOf(b) - rankOf(a));
   if (signer?.signing)
     return judgeSigning(factsOf(signer.signing), { isRunning: signer.active, isStuck, leftBehind }, previous);
   if (!previous?.signedAs) return null;
-  const silent = { ...previous, keys: null, currentTurn: null, error: 'its agent no longer reports it' };
-  return judgeSigning(silent, { isRunning: application_health !== 'critical', isStuck }, previous);
+  const error = maskUrls(unreadable ?? 'its agent no longer reports it').slice(0, MAX_CAUSE_LENGTH);
+  const silent = { ...previous, keys: null, currentTurn: null, error };
+  return judgeSigning(silent, { isRunning, isStuck }, previous);
 }
 
 /** A beacon node may serve an empty key list beside the validator client that has the keys, even while that is down. */

@@ -7,10 +7,8 @@ import type { LoadedKey, StateFile } from '../../lifecycle/state-file.ts';
 import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import type { SigningComponent } from '../signing-reader.ts';
 import { statusOf } from './cometbft-reader.ts';
-import { type KeyFile, keySourceOf, readKeyFile } from './local-key.ts';
+import { CLOCK_ERROR_MS, type KeyFile, keySourceOf, readKeyFile } from './local-key.ts';
 
-/** The start of a process is known only roughly. */
-const CLOCK_ERROR_MS = 1_000;
 /** A stop may be waiting, and the next heartbeat asks again. */
 const ANSWER_MS = 1_000;
 /** A start script may write the config, or start the node with its arguments, this long after its own start. */
@@ -19,18 +17,18 @@ const SETTLING_MS = 60_000;
 /** Remembers which key a CometBFT node has loaded, because it reads its key file only when it starts. */
 export class KeyFileWatch {
   readonly #component: SigningComponent;
-  readonly #loaded: StateFile<LoadedKey | null>;
+  readonly record: StateFile<LoadedKey | null>;
   readonly #inOrder = oneAtATime();
   #knownProcess = '';
 
   constructor(component: SigningComponent, loaded: StateFile<LoadedKey | null>) {
     this.#component = component;
-    this.#loaded = loaded;
+    this.record = loaded;
   }
 
   /** Undefined unless it is known to be a CometBFT node. */
   get home(): string | undefined {
-    return this.#loaded.read()?.source.home;
+    return this.record.read()?.source.home;
   }
 
   async follow({ state, nodeProcess, mainPid, mainPidStartedAt, startedAtMs }: RuntimeStatus): Promise<void> {
@@ -48,13 +46,13 @@ export class KeyFileWatch {
   /** @returns false if the node has to be asked again */
   async #learn(process: string, pid: number, startedAtMs: number): Promise<boolean> {
     const seen = await keySourceOf(pid, this.#component.dataDir);
-    const known = this.#loaded.read();
+    const known = this.record.read();
     // A process that has just exited shows no arguments, which would look like another source.
     const source = commandLineOf(pid) ? seen : (known?.source ?? seen);
     if (known?.process === process && JSON.stringify(known.source) === JSON.stringify(source)) return true;
     const file = source && (await readKeyFile(source));
     const key = file === 'remote' ? { path: '', address: '' } : file && (await this.#keyOf(file, startedAtMs));
-    await this.#loaded.write(source && key && { process, source, path: key.path, address: key.address });
+    await this.record.write(source && key && { process, source, path: key.path, address: key.address });
     return source === null || key !== null;
   }
 
@@ -64,13 +62,13 @@ export class KeyFileWatch {
 
   /** @param inSameFile a config that names another key file does not count */
   async newKey(inSameFile = false): Promise<string | null> {
-    const [file, loaded] = [await this.#nextFile(), this.#loaded.read()];
+    const [file, loaded] = [await this.#nextFile(), this.record.read()];
     if (file === null || loaded === null || file.address === loaded.address) return null;
     return inSameFile && file.path !== loaded.path ? null : file.address;
   }
 
   async #nextFile(): Promise<KeyFile | null> {
-    const source = this.#loaded.read()?.source;
+    const source = this.record.read()?.source;
     const file = source ? await readKeyFile(source) : null;
     return file === 'remote' ? null : file;
   }

@@ -55,6 +55,12 @@ it('sees a remote signer that only a flag or a variable names', async () => {
   expect(await isLocalKey(ADDRESS, await wrapped('', { GAIAD_PRIV_VALIDATOR_LADDR: SIGNER }), home)).toBe(false);
 });
 
+it('takes a key for local if its file was replaced after the start', async () => {
+  const pid = await wrapped('');
+  await write('priv_validator_key.json', JSON.stringify({ address: addressOf('other') }));
+  expect(await isLocalKey(ADDRESS, pid, home)).toBe(true);
+});
+
 it('does not open a key file that is a pipe', async () => {
   execFileSync('mkfifo', [join(home, 'pipe')]);
   await write('config.toml', 'priv_validator_key_file = "pipe"');

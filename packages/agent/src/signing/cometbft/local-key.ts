@@ -1,10 +1,13 @@
 import { realpath, stat } from 'node:fs/promises';
 import { dirname, isAbsolute } from 'node:path';
 import { topLevelString } from '../../discovery/live/top-level-string.ts';
+import { ageMs, readProcess } from '../../host/process-table.ts';
 import { readSmall } from '../../host/read-small.ts';
 import type { KeySource } from '../../lifecycle/state-file.ts';
 import { readNodeConfig } from './node-config.ts';
 
+/** The start of a process is known only roughly. */
+export const CLOCK_ERROR_MS = 1_000;
 const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
 
 /**
@@ -13,9 +16,13 @@ const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
  * @returns null if its configuration or key file cannot be read
  */
 export async function isLocalKey(address: string, pid: number | null, dataDir?: string): Promise<boolean | null> {
-  const source = await keySourceOf(pid, dataDir);
+  const source = await liveKeySource(pid, dataDir);
   const file = source && (await readKeyFile(source));
-  return file === null ? null : file !== 'remote' && file.address === address;
+  if (file === null || file === 'remote') return file && false;
+  if (file.address === address) return true;
+  // Either a setting that is not known here names a remote signer, or the file was replaced after the node had read it.
+  const process = pid === null ? null : await readProcess(pid).catch(() => null);
+  return process !== null && file.changedAtMs > Date.now() - (await ageMs(process)) - CLOCK_ERROR_MS;
 }
 
 /** Null if the process has no CometBFT config. Never rejects. */

@@ -19,12 +19,12 @@ const MAX_PAGES = 20;
  */
 export class RivalKeys {
   readonly #component: SigningComponent;
-  readonly #stored: StateFile<readonly string[]>;
+  readonly record: StateFile<readonly string[]>;
   #asked = { mainPid: 0, own: '', atMs: 0 };
 
   constructor(component: SigningComponent, stored: StateFile<readonly string[]>) {
     this.#component = component;
-    this.#stored = stored;
+    this.record = stored;
   }
 
   /** @param own the address that the node has just answered with; without it, the node is asked nothing */
@@ -37,13 +37,13 @@ export class RivalKeys {
     const listed = own === undefined ? null : await this.#validators().catch(() => null);
     // The key of a remote signer must not be loaded from a file either.
     const allowed = live.address === null ? [] : [own ?? live.address];
-    await this.#stored.write((listed ?? this.#stored.read() ?? []).filter((one) => !allowed.includes(one)).sort());
+    await this.record.write((listed ?? this.record.read() ?? []).filter((one) => !allowed.includes(one)).sort());
     if (own !== undefined && listed !== null) this.#asked = { mainPid, own, atMs: Date.now() };
   }
 
   /** Null if no rival is known. */
-  startCheck(): StartCheck | null {
-    const rivals = this.#stored.read() ?? [];
+  startCheck(confirmed: readonly string[] = []): StartCheck | null {
+    const rivals = (this.record.read() ?? []).filter((one) => !confirmed.includes(one));
     if (rivals.length === 0) return null;
     return async ({ mainPid }) => {
       const live = mainPid === null ? null : await this.#liveKey(mainPid);

@@ -115,6 +115,16 @@ it('sees a key that is fetched during the start, and not one that is only moved'
   expect(await check(status)).toMatchObject({ pid: status.mainPid });
 });
 
+it('can forget a process that was ended for its key, so that the key stays new', async () => {
+  const { put, look, watch } = await running('vc');
+  await look();
+  const forget = watch().snapshot();
+  await put('data/validators/b.json', keystore(B));
+  expect(await look([B])).toBeNull();
+  await forget();
+  expect(await watch().newKey()).toContain('b.json');
+});
+
 it('ignores keystores in the directory of a program that loads none', async () => {
   const { put, look } = await running('bn --datadir @/validator');
   await put('data/validators/b.json', keystore(B));

@@ -1,5 +1,6 @@
 import { oneAtATime } from '../../host/timers.ts';
 import type { KeysInUse, KeyWatch, StartCheck } from '../../lifecycle/managed-service.ts';
+import type { StateFile } from '../../lifecycle/state-file.ts';
 import { isMeantToRun, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import type { KeyFileWatch } from '../cometbft/key-file-watch.ts';
 import type { RivalKeys } from '../cometbft/rival-keys.ts';
@@ -36,10 +37,17 @@ export class ComponentKeys implements KeyWatch {
     if (status.state === 'running' && status.mainPid !== null) await this.#rivals.follow(status.mainPid, inUse?.all[0]);
   }
 
-  startCheck(): StartCheck | null {
+  snapshot(): () => Promise<unknown> {
+    const holders = [this.#cometBft, this.#rivals, ...this.#services.map(({ service }) => service)];
+    const saved = holders.map(({ record }): [StateFile<unknown>, unknown] => [record, record.read()]);
+    return () => Promise.all(saved.map(([record, value]) => record.write(value)));
+  }
+
+  startCheck(confirmed?: readonly string[]): StartCheck | null {
     const checks = this.#services.flatMap((keys) => keys.startCheck() ?? []);
-    const ofCometBft = this.#rivals.startCheck();
-    if (ofCometBft !== null || checks.length === 0) return ofCometBft;
+    const ofCometBft = this.#rivals.startCheck(confirmed);
+    // Keystores that were there before a start by hand are what its operator wants loaded.
+    if (ofCometBft !== null || confirmed || checks.length === 0) return ofCometBft;
     return async (status) => {
       const seen = await Promise.all(checks.map((check) => check(status)));
       return seen.find((one) => typeof one === 'object') ?? 'own';

@@ -1,0 +1,29 @@
+import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import type { Disturbance } from '../run/scenario.ts';
+
+const KEY = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
+const DROP_IN = '/etc/systemd/system/forkd.service.d/failover.conf';
+const COPY = `cp /srv/copied ${KEY}`;
+
+/** The running standby would load the validator's key at its next start. A unit copies it only then. */
+export const disturbance: Disturbance = {
+  moments: ['before'],
+  hits: 'host',
+  circumstances: [],
+  seconds: 180,
+  async begin(run) {
+    const { runtime, host } = run.fleet;
+    const standby = host('standby');
+    const ends = (['rekeyed', 'impaired', 'interrupted'] as const).map((one) => run.declare(one, 'standby'));
+    await standby.writeFile('/srv/copied', await host('validator').readFile(KEY), 0o600);
+    const inUnit = `printf '[Service]\\nExecStartPre=+/bin/${COPY}\\n' >${DROP_IN}; systemctl daemon-reload`;
+    await standby.sh(`cp ${KEY} /srv/own; if systemctl -q is-active forkd; then ${inUnit}; else ${COPY}; fi`);
+    return async () => {
+      await run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: standby });
+      await run.wait(10);
+      await standby.sh(`rm -f ${DROP_IN}; systemctl daemon-reload; cat /srv/own >${KEY}; sleep 15; ${runtime.start}`);
+      await run.sees(60, ({ said }) => said?.nodes.standby?.state === 'healthy');
+      for (const end of ends) end();
+    };
+  },
+};
