@@ -218,6 +218,9 @@ export async function expectKeyOfStartDoesNotSign(pair: StandbyPair): Promise<vo
     dropIn,
     `[Service]\nBindReadOnlyPaths=/etc/real.json:${keyFile}\nRestart=always\nRestartSec=0\n`,
   );
+  const command = await host.sh("systemctl cat forkd | sed -n 's/^ExecStart=//p'");
+  await host.writeFile('/usr/local/bin/slow-start', `#!/bin/sh\nsleep 8\nexec ${command}`, 0o755);
+  await host.sh(`printf 'ExecStart=\\nExecStart=/usr/local/bin/slow-start\\n' >>${dropIn}`);
   await expectStandbyRefuses(pair, 'v1.0.1-rc2', 'was stopped at once');
   const byHand = await host.exec('node', AGENT_ON_HOST.program, 'start-node', 'forkd');
   expect(byHand.stderr).toContain('was stopped at once');

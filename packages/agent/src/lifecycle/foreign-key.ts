@@ -2,13 +2,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../errors/agent-error.ts';
 import { sendSignal } from '../host/process-table.ts';
+import { noteProgress } from '../host/work-progress.ts';
+import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { keepDown } from './keep-down.ts';
 import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
 import { stopService } from './stop-service.ts';
+import type { Start } from './watch-node.ts';
 
 /** A node needs a second or more to load its data and reach its peers. */
 const POLL_MS = 100;
 const STOP_MS = 60_000;
+/** How long a script may take to start the node. */
+const SCRIPT_MS = 300_000;
+
+/** The signal aborts at the start's own timeout. */
+type Limits = Pick<Start, 'signal' | 'onProgress'>;
 
 /**
  * Only the new process shows which key a script or a mount has given it. So this watches it from its first moment, and
@@ -19,24 +27,22 @@ const STOP_MS = 60_000;
 export async function unlessForeignKey<Result>(
   service: ManagedService,
   check: StartCheck | null,
-  deadline: AbortSignal,
+  limits: Limits,
   start: (calledOff: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const { runtime, keys } = service.parts;
-  const [calledOff, ended] = [new AbortController(), new AbortController()];
-  // Whoever has started it meanwhile has chosen its key.
-  if (!check || (await runtime.status()).state === 'running') return start(calledOff.signal);
+  const calledOff = new AbortController();
+  if (!check || (await hasItsKey(service, check))) return start(calledOff.signal);
   const forget = keys?.snapshot?.();
   const starting = start(calledOff.signal);
-  const settled = Promise.allSettled([starting]).then(() => ended.abort());
-  const found = await lookUntil(service, check, ended.signal, deadline);
+  const found = await lookUntil(service, check, starting, limits);
   if (found === null) return starting;
   calledOff.abort();
   // The runtime's own stop may take longer than the node's first vote.
   sendSignal(found.pid, 'SIGTERM');
   await service.set('key_replaced');
   const stop = (): Promise<void> => stopService(service, { purpose: 'ban', signal: timeoutSignal(STOP_MS) });
-  await Promise.allSettled([stop(), settled]);
+  await Promise.allSettled([stop(), starting]);
   // The end of the start may have lifted the hold.
   await stop();
   // A heartbeat may have taken that process for a person's start, and the key for the node's own.
@@ -49,14 +55,26 @@ export async function unlessForeignKey<Result>(
   );
 }
 
+/** Whoever has started the node meanwhile has chosen its key. */
+async function hasItsKey({ parts }: ManagedService, check: StartCheck): Promise<boolean> {
+  const status = await parts.runtime.status();
+  return status.state === 'running' && (await check(status).catch(() => 'unknown')) !== 'unknown';
+}
+
 async function lookUntil(
   { parts }: ManagedService,
   check: StartCheck,
-  ended: AbortSignal,
-  deadline: AbortSignal,
+  starting: Promise<unknown>,
+  { signal, onProgress }: Limits,
 ): Promise<ForeignKey | null> {
+  const outcome = starting.then(
+    () => 'started',
+    () => 'failed',
+  );
+  const endMs = performance.now() + SCRIPT_MS;
   let [suspect, wasOwn] = [0, false];
-  for (;;) {
+  let atStart: RuntimeStatus | null = null;
+  for (; ; await sleep(suspect === 0 ? POLL_MS : POLL_MS / 2)) {
     // If a status fails now, the start reports what is wrong.
     const status = await parts.runtime.status().catch(() => null);
     const seen = status === null ? 'unknown' : await check(status).catch(() => 'unknown' as const);
@@ -64,10 +82,20 @@ async function lookUntil(
     if (typeof seen === 'object' && seen.pid === suspect) return seen;
     suspect = typeof seen === 'object' ? seen.pid : 0;
     wasOwn ||= seen === 'own';
-    // A container counts as started while its entrypoint is still at work.
-    const isToCome =
-      !wasOwn && status?.state === 'running' && status.nodeProcess === undefined && status.restarts === 0;
-    if (ended.aborted && suspect === 0 && (!isToCome || deadline.aborted)) return null;
-    await sleep(suspect === 0 ? POLL_MS : POLL_MS / 2);
+    const soFar = await Promise.race([outcome, 'starting']);
+    if (suspect !== 0 || soFar === 'starting') continue;
+    if (wasOwn || !mayStillCome(status, atStart, signal.aborted) || soFar === 'failed') return null;
+    if (atStart === null) onProgress(0, "Waiting for the node's own process, to see which validator key it gets.");
+    atStart ??= status;
+    noteProgress(); // this wait has a limit of its own
+    if (performance.now() > endMs) break;
   }
+  onProgress(0, `Warning: the node of ${parts.runtime.serviceName()} has not appeared, so its key was not checked.`);
+  return null;
+}
+
+/** A service counts as started while its script is still at work. That may run the node's binary for other tasks. */
+function mayStillCome(status: RuntimeStatus | null, atStart: RuntimeStatus | null, isLate: boolean): boolean {
+  if (!status?.wantedRunning || status.crashed || status.restarts !== (atStart ?? status).restarts) return false;
+  return !(isLate && status.nodeProcess);
 }

@@ -86,7 +86,7 @@ async function tryStart(service: ManagedService, request: StartRequest): Promise
       : starting.then(onRunning).then(() => runtime.status());
   };
   while (!isAutomatic || (await mayStart(service, purpose))) {
-    const watched = unlessForeignKey(service, await startCheckOf(service, request), signal, launch);
+    const watched = unlessForeignKey(service, await startCheckOf(service, request), start, launch);
     const status = await watched.finally(async () => {
       // From here on, a service that is found stopped was stopped by somebody else.
       if (hasRun && (await service.shouldRun())) await service.set('run');

@@ -367,8 +367,14 @@ describe('a node that was given another key after its start', () => {
     const node = spawn('sleep', ['5']);
     stop();
     copyKey();
-    agent.keys.startCheck = (confirmed) => async () => (confirmed.includes(key) ? 'own' : { pid: node.pid, key });
-    const start = startService(agent.service(), {
+    // A script starts the node long after the service counts as started.
+    let looks = 0;
+    const seen = (confirmed) => (confirmed.includes(key) ? 'own' : { pid: node.pid, key });
+    agent.keys.startCheck = (confirmed) => async () => (looks++ < 5 ? 'unknown' : seen(confirmed));
+    const service = agent.service();
+    const status = service.parts.runtime.status.bind(service.parts.runtime);
+    service.parts.runtime.status = async () => ({ ...(await status()), nodeProcess: null });
+    const start = startService(service, {
       purpose: 'by_hand',
       wanted: null,
       budgets: { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 },
