@@ -10,7 +10,7 @@ it.each([
   ['gaiad start --home /a/ \\\r\n  --priv_validator_key_file=k.json', ['/a', 'k.json']],
   ['"GAIAD_HOME=/a" JAVA_HOME=/j DAEMON_HOME=/d', ['/a']],
   ['DIR=/a\nKEY="$DIR/k.json"\nexec agave-validator --identity "$KEY" # --identity /old', ['/a/k.json']],
-  ['HOME=/home/u\ngaiad --home %h/.gaia', ['/home/u/.gaia']],
+  ['HOME=/srv/u\ngaiad --home %h/.gaia', ['/srv/u/.gaia']],
   ['\ufeff# validator-keys: /old\nvalidator-keys:\n  - "/a:/b"\n  - /c:/d\nnetwork: x', ['/a:/b', '/c:/d']],
   ['validators-dir = "/my keys"', ['/my keys']],
   ['polkadot --validator --name x', ['--validator']],
