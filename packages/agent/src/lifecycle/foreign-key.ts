@@ -72,19 +72,18 @@ async function lookUntil(
     () => 'failed',
   );
   const endMs = performance.now() + SCRIPT_MS;
-  let [suspect, wasOwn] = [0, false];
+  let suspect = 0;
   let atStart: RuntimeStatus | null = null;
   for (; ; await sleep(suspect === 0 ? POLL_MS : POLL_MS / 2)) {
+    const soFar = await Promise.race([outcome, 'starting']);
     // If a status fails now, the start reports what is wrong.
     const status = await parts.runtime.status().catch(() => null);
     const seen = status === null ? 'unknown' : await check(status).catch(() => 'unknown' as const);
     // A second look tells the node from a launcher that is about to become another program.
     if (typeof seen === 'object' && seen.pid === suspect) return seen;
     suspect = typeof seen === 'object' ? seen.pid : 0;
-    wasOwn ||= seen === 'own';
-    const soFar = await Promise.race([outcome, 'starting']);
     if (suspect !== 0 || soFar === 'starting') continue;
-    if (wasOwn || !mayStillCome(status, atStart, signal.aborted) || soFar === 'failed') return null;
+    if (seen === 'own' || !mayStillCome(status, atStart, signal.aborted) || soFar === 'failed') return null;
     if (atStart === null) onProgress(0, "Waiting for the node's own process, to see which validator key it gets.");
     atStart ??= status;
     noteProgress(); // this wait has a limit of its own
@@ -97,5 +96,5 @@ async function lookUntil(
 /** A service counts as started while its script is still at work. That may run the node's binary for other tasks. */
 function mayStillCome(status: RuntimeStatus | null, atStart: RuntimeStatus | null, isLate: boolean): boolean {
   if (!status?.wantedRunning || status.crashed || status.restarts !== (atStart ?? status).restarts) return false;
-  return !(isLate && status.nodeProcess);
+  return !(isLate && status.nodeProcess && !status.companions?.some((one) => one.wantedRunning && !one.nodeProcess));
 }

@@ -125,6 +125,17 @@ it('can forget a process that was ended for its key, so that the key stays new',
   expect(await watch().newKey()).toContain('b.json');
 });
 
+it('has no verdict on a start while only its entrypoint runs, which may yet fetch keys', async () => {
+  const { watch, status: entrypoint } = await running('vc');
+  const child = spawn(process.execPath, ['-e', 'console.log(); process.stdin.resume()', 'vc']);
+  onTestFinished(() => child.kill());
+  await once(child.stdout, 'data');
+  const client = { ...entrypoint, mainPid: child.pid };
+  await watch().follow(client);
+  const check = watch().startCheck();
+  expect([await check(entrypoint), await check(client)]).toEqual(['unknown', 'own']);
+});
+
 it('ignores keystores in the directory of a program that loads none', async () => {
   const { put, look } = await running('bn --datadir @/validator');
   await put('data/validators/b.json', keystore(B));

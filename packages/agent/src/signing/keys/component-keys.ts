@@ -50,7 +50,7 @@ export class ComponentKeys implements KeyWatch {
     if (ofCometBft !== null || confirmed || checks.length === 0) return ofCometBft;
     return async (status) => {
       const seen = await Promise.all(checks.map((check) => check(status)));
-      return seen.find((one) => typeof one === 'object') ?? 'own';
+      return seen.find((one) => typeof one === 'object') ?? (seen.includes('unknown') ? 'unknown' : 'own');
     };
   }
 

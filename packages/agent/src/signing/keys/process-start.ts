@@ -1,6 +1,8 @@
 import { readlink } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import type { KeySetting } from '@hoodcloud/domain/guards/key-settings';
+import { plainName } from '../../discovery/commands/invocation.ts';
+import { executableOf, familyOf, threadsOf } from '../../host/process-table.ts';
 import { commandDefinition, type StartDefinition } from '../../runtime/contract/start-definition.ts';
 import { invocationOf } from '../cometbft/node-config.ts';
 import { settingsOf } from './defined-settings.ts';
@@ -49,4 +51,11 @@ export async function readStart(service: DefinedService, pid: number, isCometBft
   const homes = hasKeystores ? [...new Set([dataDir, ...pathsOf('home')])] : [];
   const places = { dataDir, homes, keys: hasKeystores ? pathsOf('keys') : [] };
   return { args, shown, userHome, definition, places };
+}
+
+/** The programs of a service that have several threads, as every client does and no shell. Versions are left out. */
+export async function threadedPrograms(pid: number): Promise<string[]> {
+  const threaded = [...familyOf(pid)].filter((one) => threadsOf(one).length > 1);
+  const paths = await Promise.all(threaded.map((one) => executableOf(one).catch(() => null)));
+  return paths.flatMap((path) => (path === null ? [] : plainName(path)));
 }

@@ -5,7 +5,7 @@ import type { KeysInUse, StartCheck } from '../../lifecycle/managed-service.ts';
 import type { StateFile } from '../../lifecycle/state-file.ts';
 import type { StartDefinition } from '../../runtime/contract/start-definition.ts';
 import { settingsOf } from './defined-settings.ts';
-import { type DefinedService, type ProcessStart, readStart } from './process-start.ts';
+import { type DefinedService, type ProcessStart, readStart, threadedPrograms } from './process-start.ts';
 import { type KeyPlaces, StoredKeys } from './stored-keys.ts';
 
 /** A start script, or the client itself, may write keys for this long after its start. */
@@ -20,6 +20,8 @@ export interface StartedWith extends KeyInventory {
   readonly settings: readonly KeySetting[] | null;
   readonly userHome: string | undefined;
   readonly places: KeyPlaces;
+  /** The program that its script has started, if it loads keystores. */
+  readonly client?: string | undefined;
   /** Those of `loaded` that no other node may have. */
   readonly localKeys?: readonly string[] | undefined;
 }
@@ -44,7 +46,9 @@ export class ServiceKeys {
     const process = `${node.pid} ${node.startedAt}`;
     const age = process === this.#settled ? SETTLING_MS : await ageMs(node);
     if (process !== this.#settled) await this.#learn(process, node.pid, age, isCometBft);
-    if (age > SETTLING_MS) this.#settled = process;
+    // A script that is still at work has yet to show its client.
+    if (process !== this.#settled && age > SETTLING_MS && (await threadedPrograms(node.pid)).length > 0)
+      this.#settled = process;
     // An earlier answer may be that of the previous process.
     const known = inUse && !isCometBft && age > STARTING_MS ? record.read() : null;
     if (inUse && known?.process === process && known.settings !== null)
@@ -62,14 +66,15 @@ export class ServiceKeys {
       same?.settings ?? (definition && (await this.#inEffect(definition, { args, shown, userHome }, startedAtMs)));
     // A key that is moved into place keeps its times, so the first look after the start is the one to believe.
     const isFirstLook = JSON.stringify(same?.places) !== JSON.stringify(places);
-    if (!isFirstLook && same?.settings === settings && age > SETTLING_MS) return;
+    const [client = last?.client] = places.homes.length > 0 ? await threadedPrograms(pid) : [];
+    if (!isFirstLook && same?.settings === settings && same.client === client && age > SETTLING_MS) return;
     const earlier = new Set(last?.atStart.map(({ path, id }) => `${id} ${path}`));
     const wasThere = (atMs: number): boolean => atMs < startedAtMs + STARTING_MS && (isFirstLook || atMs > startedAtMs);
     const found = (await this.#stored.list(places))
       .filter(({ path, id, writtenAtMs }) => (earlier.has(`${id} ${path}`) ? isFirstLook : wasThere(writtenAtMs)))
       .map(({ path, id }) => ({ path, id }));
     const atStart = [...(isFirstLook ? [] : (same?.atStart ?? [])), ...found];
-    await record.write({ dropped: [], ...same, process, settings, userHome, places, atStart });
+    await record.write({ dropped: [], ...same, process, settings, userHome, places, client, atStart });
   }
 
   /** Of a file that was edited after the start, only the process can tell what it said before. */
@@ -115,9 +120,12 @@ export class ServiceKeys {
       const { mainPid, nodeProcess } = status.companions?.find(({ unit }) => unit === this.service.name) ?? status;
       const pid = nodeProcess?.pid ?? mainPid;
       if (pid === null) return 'own';
+      // Before the keys, which a script writes before it starts the client.
+      const hasClient = known.client === undefined || (await threadedPrograms(pid)).includes(known.client);
       const found = await this.#stored.list((await readStart(this.service, pid, false)).places);
       const added = addedKeys(known, found, true).find(({ id }) => id === SEALED || /^[\da-f]{16}$/.test(id));
-      return added ? { pid, key: added.path } : 'own';
+      if (added) return { pid, key: added.path };
+      return hasClient ? 'own' : 'unknown';
     };
   }
 
