@@ -297,7 +297,7 @@ export class RolloutLab {
   async waitFor<T>(
     what: string | (() => string),
     look: () => Promise<T | null | undefined | false>,
-    withinMs = 60_000,
+    withinMs = 100_000, // a workflow task that a stopping worker has taken is given out again after 60 s
   ): Promise<T> {
     const end = Date.now() + withinMs;
     for (;;) {

@@ -59,7 +59,7 @@ describe.skipIf(!dockerAvailable())('the tutorial "Your first rollout, in Docker
     await reader.untilNode(host.name, 'healthy', 'v0.38.17');
 
     await lab.registry.start();
-    expect(await reader.types('--image', { more: ['--allow-http', '--yes'] })).toMatch(/^Completed/m);
+    expect(await reader.types('--image', { more: ['--allow-http', '--replace', '--yes'] })).toMatch(/^Completed/m);
     await reader.untilNode(host.name, 'healthy', 'v0.38.21');
     // That is a remark about Compose, which the Docker adapter's tests cover.
     expect(tutorial.skipped()).toEqual(['docker compose up']);
