@@ -94,7 +94,12 @@ export function cpuWaitMs(pid: number): number {
   return Math.max(0, ...[...familyOf(pid)].flatMap(threadsOf).map((thread) => schedulerTimes(thread).waitedMs));
 }
 
-export function familyOf(pid: number): Set<number> {
+/** Those of a process and its descendants that have several threads, as every client does and no shell. */
+export function threadedProcesses(pid: number): number[] {
+  return [...familyOf(pid)].filter((one) => threadsOf(one).length > 1);
+}
+
+function familyOf(pid: number): Set<number> {
   const family = new Set([pid]);
   for (const member of family) {
     for (const child of childrenOf(member)) if (family.size < PROCESSES_COUNTED) family.add(child);
@@ -102,7 +107,7 @@ export function familyOf(pid: number): Set<number> {
   return family;
 }
 
-export function threadsOf(pid: number): string[] {
+function threadsOf(pid: number): string[] {
   return (orNullOn(GONE, () => readdirSync(`/proc/${pid}/task`)) ?? []).slice(0, THREADS_SEARCHED);
 }
 

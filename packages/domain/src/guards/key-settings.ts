@@ -45,9 +45,10 @@ export function keySettingsIn(text: string, program: string, context: string = t
     if (name === '--validator') return [{ kind: 'keys', name, value: name }];
     const isHome = name === '--home' || plain(name) === `${plain(program)}home`;
     const kind = isHome ? 'home' : NAMES.find(([, pattern]) => pattern.test(plain(name)))?.[0];
+    if (kind === undefined) return [];
     const values = expand(given).split(',');
     const cleaned = values.map((one) => one.trim().replace(/(?<=.)\/$/, '')).filter((one) => one !== '');
-    return kind === undefined ? [] : cleaned.map((value) => ({ kind, name, value }));
+    return cleaned.map((value) => ({ kind, name, value }));
   });
 }
 

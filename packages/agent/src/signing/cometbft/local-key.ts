@@ -18,7 +18,8 @@ const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
 export async function isLocalKey(address: string, pid: number | null, dataDir?: string): Promise<boolean | null> {
   const source = await liveKeySource(pid, dataDir);
   const file = source && (await readKeyFile(source));
-  if (file === null || file === 'remote') return file && false;
+  if (file === null) return null;
+  if (file === 'remote') return false;
   if (file.address === address) return true;
   // Either a setting that is not known here names a remote signer, or the file was replaced after the node had read it.
   const process = pid === null ? null : await readProcess(pid).catch(() => null);

@@ -2,7 +2,7 @@ import { readdir, readlink } from 'node:fs/promises';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
 import { SdkNode } from '../../governance/sdk-node.ts';
-import { commandLineOf, familyOf, threadsOf } from '../../host/process-table.ts';
+import { commandLineOf, threadedProcesses } from '../../host/process-table.ts';
 import type { StartCheck } from '../../lifecycle/managed-service.ts';
 import type { StateFile } from '../../lifecycle/state-file.ts';
 import type { SigningComponent } from '../signing-reader.ts';
@@ -55,9 +55,7 @@ export class RivalKeys {
   /** The key file as the node's process sees it. The address is null for a remote signer. */
   async #liveKey(mainPid: number): Promise<{ pid: number; address: string | null } | null> {
     // A script may still add arguments, and has one thread.
-    const pid = [...familyOf(mainPid)].findLast(
-      (one) => /\0(start|node|run)\0/.test(commandLineOf(one) ?? '') && threadsOf(one).length > 1,
-    );
+    const pid = threadedProcesses(mainPid).findLast((one) => /\0(start|node|run)\0/.test(commandLineOf(one) ?? ''));
     if (pid === undefined) return null;
     const source =
       (await liveKeySource(pid)) ??

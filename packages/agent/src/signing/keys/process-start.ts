@@ -2,7 +2,7 @@ import { readlink } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import type { KeySetting } from '@hoodcloud/domain/guards/key-settings';
 import { plainName } from '../../discovery/commands/invocation.ts';
-import { executableOf, familyOf, threadsOf } from '../../host/process-table.ts';
+import { executableOf, threadedProcesses } from '../../host/process-table.ts';
 import { commandDefinition, type StartDefinition } from '../../runtime/contract/start-definition.ts';
 import { invocationOf } from '../cometbft/node-config.ts';
 import { settingsOf } from './defined-settings.ts';
@@ -53,9 +53,8 @@ export async function readStart(service: DefinedService, pid: number, isCometBft
   return { args, shown, userHome, definition, places };
 }
 
-/** The programs of a service that have several threads, as every client does and no shell. Versions are left out. */
+/** The programs of a service that may be its client. Versions are left out. */
 export async function threadedPrograms(pid: number): Promise<string[]> {
-  const threaded = [...familyOf(pid)].filter((one) => threadsOf(one).length > 1);
-  const paths = await Promise.all(threaded.map((one) => executableOf(one).catch(() => null)));
+  const paths = await Promise.all(threadedProcesses(pid).map((one) => executableOf(one).catch(() => null)));
   return paths.flatMap((path) => (path === null ? [] : plainName(path)));
 }

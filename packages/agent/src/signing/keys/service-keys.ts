@@ -45,10 +45,11 @@ export class ServiceKeys {
     const { record } = this.service;
     const process = `${node.pid} ${node.startedAt}`;
     const age = process === this.#settled ? SETTLING_MS : await ageMs(node);
-    if (process !== this.#settled) await this.#learn(process, node.pid, age, isCometBft);
-    // A script that is still at work has yet to show its client.
-    if (process !== this.#settled && age > SETTLING_MS && (await threadedPrograms(node.pid)).length > 0)
-      this.#settled = process;
+    if (process !== this.#settled) {
+      await this.#learn(process, node.pid, age, isCometBft);
+      // A script that is still at work has yet to show its client.
+      if (age > SETTLING_MS && (await threadedPrograms(node.pid)).length > 0) this.#settled = process;
+    }
     // An earlier answer may be that of the previous process.
     const known = inUse && !isCometBft && age > STARTING_MS ? record.read() : null;
     if (inUse && known?.process === process && known.settings !== null)
