@@ -51,7 +51,7 @@ export async function unlessForeignKey<Result>(
   await keepDown(service);
   throw new AgentError(
     'key_replaced',
-    `${runtime.serviceName()} was stopped at once, because it began with another validator key than before (${found.key}), and that key may be in use elsewhere: check its unit, start script and key files before you start it. If no other node runs with that key, use \`hoodcloud-agent start-node --force\``,
+    `${runtime.serviceName()} was stopped at once, because it began with another validator key than before (${found.key}), and that key may be in use elsewhere: check its unit, start script and key files before you start it. \`hoodctl node list\` shows which node signs. Only if none runs with that key, use \`hoodcloud-agent start-node --force\``,
   );
 }
 
@@ -73,28 +73,34 @@ async function lookUntil(
   );
   const endMs = performance.now() + SCRIPT_MS;
   let suspect = 0;
+  let last: RuntimeStatus | null = null;
   let atStart: RuntimeStatus | null = null;
   for (; ; await sleep(suspect === 0 ? POLL_MS : POLL_MS / 2)) {
     const soFar = await Promise.race([outcome, 'starting']);
-    // If a status fails now, the start reports what is wrong.
     const status = await parts.runtime.status().catch(() => null);
-    const seen = status === null ? 'unknown' : await check(status).catch(() => 'unknown' as const);
+    // The processes can be read while their service manager cannot.
+    last = status ?? last;
+    const seen = last === null ? 'unknown' : await check(last).catch(() => 'unknown' as const);
     // A second look tells the node from a launcher that is about to become another program.
     if (typeof seen === 'object' && seen.pid === suspect) return seen;
     suspect = typeof seen === 'object' ? seen.pid : 0;
     if (suspect !== 0 || soFar === 'starting') continue;
-    if (seen === 'own' || !mayStillCome(status, atStart, signal.aborted) || soFar === 'failed') return null;
-    if (atStart === null) onProgress(0, "Waiting for the node's own process, to see which validator key it gets.");
+    if (seen === 'own' || status?.wantedRunning === false) return null;
+    // A start that has failed, for example at its timeout, may leave its script at work.
+    const hasFailed = soFar === 'failed';
+    const isOver = status !== null && !mayStillCome(status, atStart ?? status, signal.aborted || hasFailed);
+    if (isOver && hasFailed) return null;
+    if (isOver || performance.now() > endMs) break;
+    if (status && !atStart) onProgress(0, "Waiting for the node's own process, to see which validator key it gets.");
     atStart ??= status;
     noteProgress(); // this wait has a limit of its own
-    if (performance.now() > endMs) break;
   }
   onProgress(0, `Warning: the node of ${parts.runtime.serviceName()} has not appeared, so its key was not checked.`);
   return null;
 }
 
 /** A service counts as started while its script is still at work. That may run the node's binary for other tasks. */
-function mayStillCome(status: RuntimeStatus | null, atStart: RuntimeStatus | null, isLate: boolean): boolean {
-  if (!status?.wantedRunning || status.crashed || status.restarts !== (atStart ?? status).restarts) return false;
+function mayStillCome(status: RuntimeStatus, atStart: RuntimeStatus, isLate: boolean): boolean {
+  if (status.crashed || status.restarts !== atStart.restarts) return false;
   return !(isLate && status.nodeProcess && !status.companions?.some((one) => one.wantedRunning && !one.nodeProcess));
 }

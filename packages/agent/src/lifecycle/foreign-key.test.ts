@@ -1,0 +1,48 @@
+import { spawn } from 'node:child_process';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ConfigAgent } from '../testing/upgrade/config-agent.ts';
+import { unlessForeignKey } from './foreign-key.ts';
+
+const unreadable = () => Promise.reject(new Error('Connection timed out'));
+const started = async () => 'running';
+
+/** @param shows what the nth status adds to that of a script, which starts the node with a rival's key at the eighth */
+async function slowScript(start, shows = (_) => ({})) {
+  const agent = await ConfigAgent.create({});
+  const node = spawn('sleep', ['60']);
+  onTestFinished(() => void node.kill());
+  onTestFinished(() => agent.dispose());
+  const service = agent.service();
+  const { runtime } = service.parts;
+  const status = runtime.status.bind(runtime);
+  const said = [];
+  let reads = 0;
+  let sightings = 0;
+  runtime.status = async () =>
+    sightings > 1 ? status() : { ...(await status()), nodeProcess: null, ...(await shows(++reads)) };
+  const check = async () => (reads >= 8 && ++sightings ? { pid: node.pid, key: 'AA' } : 'unknown');
+  const limits = { signal: new AbortController().signal, onProgress: (_, note) => said.push(note) };
+  const result = await unlessForeignKey(service, check, limits, start).catch((error) => error.code ?? error.message);
+  return { result, warned: said.join().includes('its key was not checked'), runs: agent.host.wanted };
+}
+
+describe("a script's node is stopped for its key", () => {
+  it.each([
+    ['one status cannot be read', started, (n) => (n === 4 ? unreadable() : {})],
+    ['no later status can be read', started, (n) => (n > 3 ? unreadable() : {})],
+    ['the start has reported a failure', unreadable, undefined],
+  ])('although %s', async (_, start, shows) => {
+    expect(await slowScript(start, shows)).toEqual({ result: 'key_replaced', warned: false, runs: false });
+  });
+});
+
+describe('a watch that ends without having seen the key', () => {
+  it.each([
+    ['warns if the script has crashed', started, { crashed: true }, 'running', true],
+    ['warns if the script was restarted', started, { restarts: 1 }, 'running', true],
+    ['is silent if the service was stopped', started, { wantedRunning: false }, 'running', false],
+    ['does not delay the failure of a release', unreadable, { crashed: true }, 'Connection timed out', false],
+  ])('%s', async (_, start, shown, result, warned) => {
+    expect(await slowScript(start, (n) => (n > 3 ? shown : {}))).toMatchObject({ result, warned });
+  });
+});
