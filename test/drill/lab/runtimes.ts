@@ -13,7 +13,7 @@ import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { lastLineOf, type ReleaseSite, type Variant } from './release-site.ts';
 
 const { unit, home, binary } = FORKD_ON_HOST;
-const COMPOSE_FILE = '/srv/chain/docker-compose.yml';
+export const COMPOSE_FILE = '/srv/chain/docker-compose.yml';
 
 export const FIRST: Variant = { Release: 'v1.0.0' };
 
