@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ConfigAgent } from '../testing/upgrade/config-agent.ts';
 import { unlessForeignKey } from './foreign-key.ts';
@@ -45,4 +46,24 @@ describe('a watch that ends without having seen the key', () => {
   ])('%s', async (_, start, shown, result, warned) => {
     expect(await slowScript(start, (n) => (n > 3 ? shown : {}))).toMatchObject({ result, warned });
   });
+});
+
+// A container's script ignores the stop's signal, as every first process does.
+it('ends the node again if its script is restarted before the stop takes effect', async () => {
+  const agent = await ConfigAgent.create({});
+  onTestFinished(() => agent.dispose());
+  const nodes = [spawn('sleep', ['8']), spawn('sleep', ['8'])];
+  const exits = Promise.all(nodes.map((node) => once(node, 'exit')));
+  const service = agent.service();
+  const { runtime } = service.parts;
+  const stop = runtime.stop.bind(runtime);
+  runtime.stop = (signal) => exits.then(() => stop(signal));
+  let looks = 0;
+  const check = async () => {
+    const node = nodes.find(({ signalCode, exitCode }) => (signalCode ?? exitCode) === null);
+    return node && looks++ > 0 ? { pid: node.pid, key: 'AA' } : 'unknown';
+  };
+  const limits = { signal: new AbortController().signal, onProgress: () => undefined };
+  await expect(unlessForeignKey(service, check, limits, started)).rejects.toMatchObject({ code: 'key_replaced' });
+  expect((await exits).map(([, signal]) => signal)).toEqual(['SIGTERM', 'SIGTERM']);
 });

@@ -11,7 +11,6 @@ import type { Start } from './watch-node.ts';
 
 /** A node needs a second or more to load its data and reach its peers. */
 const POLL_MS = 100;
-const STOP_MS = 60_000;
 /** How long a script may take to start the node. */
 const SCRIPT_MS = 300_000;
 
@@ -40,19 +39,38 @@ export async function unlessForeignKey<Result>(
   calledOff.abort();
   // The runtime's own stop may take longer than the node's first vote.
   sendSignal(found.pid, 'SIGTERM');
-  await service.set('key_replaced');
-  const stop = (): Promise<void> => stopService(service, { purpose: 'ban', signal: timeoutSignal(STOP_MS) });
-  await Promise.allSettled([stop(), starting]);
-  // The end of the start may have lifted the hold.
-  await stop();
   // A heartbeat may have taken that process for a person's start, and the key for the node's own.
-  await forget?.();
+  await endEachUntil(service, check, stopForKey(service, starting)).finally(() => forget?.());
   await service.set('key_replaced');
   await keepDown(service);
   throw new AgentError(
     'key_replaced',
     `${runtime.serviceName()} was stopped at once, because it began with another validator key than before (${found.key}), and that key may be in use elsewhere: check its unit, start script and key files before you start it. \`hoodctl node list\` shows which node signs. Only if none runs with that key, use \`hoodcloud-agent start-node --force\``,
   );
+}
+
+async function stopForKey(service: ManagedService, starting: Promise<unknown>): Promise<void> {
+  const stop = { purpose: 'ban', signal: timeoutSignal(SCRIPT_MS) } as const;
+  await service.set('key_replaced');
+  await Promise.allSettled([stopService(service, stop), starting]);
+  // The end of the start may have lifted the hold.
+  await stopService(service, stop);
+}
+
+/**
+ * Docker may restart the script before the hold is in place. And a container's first process ignores a signal until it
+ * has a handler for it, so the stop's one signal may be lost.
+ */
+async function endEachUntil({ parts }: ManagedService, check: StartCheck, stopping: Promise<void>): Promise<void> {
+  const stopped = stopping.then(() => true);
+  while (!(await Promise.race([stopped, sleep(POLL_MS, false)]))) {
+    const seen = await parts.runtime
+      .status()
+      .then(check)
+      .catch(() => 'unknown');
+    if (typeof seen === 'object') sendSignal(seen.pid, 'SIGTERM');
+    noteProgress(); // the stop has a limit of its own
+  }
 }
 
 /** Whoever has started the node meanwhile has chosen its key. */
