@@ -149,8 +149,9 @@ describe.skipIf(!hostsAvailable())("three CometBFT nodes behind the manual's HAP
 
   it('are drained by stop-node, and return without the control plane', async () => {
     const seen = await underRequests(async () => {
-      for (const verb of ['stop-node', 'start-node'])
-        await pool[0].host.must('node', AGENT_ON_HOST.program, verb, 'cometbft');
+      await pool[0].host.must('node', AGENT_ON_HOST.program, 'stop-node', 'cometbft');
+      // It is a validator, and nobody can confirm that its key is unused.
+      await pool[0].host.must('node', AGENT_ON_HOST.program, 'start-node', 'cometbft', '--force');
       await until('HAProxy to take the node back', async () => /3 active[^\n]*\n$/.test(balancerLog));
       const { height } = await statusOf(url);
       await until('another block', async () => (await statusOf(url)).height > height);
