@@ -40,7 +40,8 @@ export interface KeySource {
 
 /** The validator key with which a component last ran. `path` and `address` are empty for a remote signer. */
 export interface LoadedKey {
-  readonly process: string;
+  /** Null if only `source` is known, because the node has not said which key it read. */
+  readonly process: string | null;
   readonly source: KeySource;
   readonly path: string;
   readonly address: string;

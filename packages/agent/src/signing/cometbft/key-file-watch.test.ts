@@ -12,10 +12,10 @@ import { KeyFileWatch } from './key-file-watch.ts';
 const [OWN, COPIED] = [addressOf('validator'), addressOf('copied')];
 const [BEFORE_THE_FILE, AFTER_THE_FILE] = [-60_000, 60_000];
 
-async function standby({ hasDataDir = true } = {}) {
+async function standby({ hasDataDir = true, answers = true } = {}) {
   const home = await mkdtemp(join(tmpdir(), 'key-file-'));
   const server = await new ValidatorRpcServer().listen();
-  onTestFinished(() => Promise.all([server.close(), rm(home, { recursive: true })]));
+  onTestFinished(() => Promise.all([answers && server.close(), rm(home, { recursive: true })]));
   await mkdir(join(home, 'config'));
   const configure = (text) => writeFile(join(home, 'config/config.toml'), text);
   const putKey = (address, name = 'priv_validator_key.json') =>
@@ -23,6 +23,7 @@ async function standby({ hasDataDir = true } = {}) {
   await configure('');
   await putKey(OWN);
   const probes = new ComponentProbes({ endpoints: { rpc: { url: server.url } } });
+  if (!answers) await server.close();
   // A new one each time, as after a restart of the agent.
   const watch = () => new KeyFileWatch({ probes, dataDir: hasDataDir ? home : undefined }, loadedKeyFile(home, 'node'));
   const seeProcess = (mainPidStartedAt, offsetMs, mainPid = process.pid) =>
@@ -49,6 +50,13 @@ it.each([
   await putKey(inFile);
   await seeProcess(1, BEFORE_THE_FILE);
   expect(await watch().newKey()).toBe(expected);
+});
+
+it('knows the next key of a node whose script wrote the file, and that crashed before it answered', async () => {
+  const { putKey, watch, seeProcess } = await standby({ answers: false });
+  await seeProcess(1, BEFORE_THE_FILE);
+  await putKey(COPIED);
+  expect([await watch().nextKey(), await watch().newKey()]).toEqual([COPIED, null]);
 });
 
 it('tells a config that names another key file from a replaced file', async () => {

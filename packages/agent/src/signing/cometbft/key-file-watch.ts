@@ -52,7 +52,8 @@ export class KeyFileWatch {
     if (known?.process === process && JSON.stringify(known.source) === JSON.stringify(source)) return true;
     const file = source && (await readKeyFile(source));
     const key = file === 'remote' ? { path: '', address: '' } : file && (await this.#keyOf(file, startedAtMs));
-    await this.record.write(source && key && { process, source, path: key.path, address: key.address });
+    const { path, address } = key ?? { path: '', address: '' };
+    await this.record.write(source && file && { process: key && process, source, path, address });
     return source === null || key !== null;
   }
 
@@ -63,7 +64,7 @@ export class KeyFileWatch {
   /** @param inSameFile a config that names another key file does not count */
   async newKey(inSameFile = false): Promise<string | null> {
     const [file, loaded] = [await this.#nextFile(), this.record.read()];
-    if (file === null || loaded === null || file.address === loaded.address) return null;
+    if (file === null || !loaded?.process || file.address === loaded.address) return null;
     return inSameFile && file.path !== loaded.path ? null : file.address;
   }
 
