@@ -8,6 +8,7 @@ const KEY = `${home}/config/priv_validator_key.json`;
 const TOOLS = `${home}/busybox`;
 const SCRIPT = `${home}/start.sh`;
 const WANTED = `${home}/wanted`;
+const OUTAGE = `${home}/outage`;
 
 /** The standby's slow start script would fetch the validator's key. Nothing shows that before the node runs. */
 export const disturbance: Disturbance = {
@@ -18,7 +19,7 @@ export const disturbance: Disturbance = {
   async equip(host) {
     if (host.name !== 'standby') return '';
     const fetch = `if [ -e ${WANTED} ]; then ${TOOLS} sleep 8; ${TOOLS} cat ${WANTED} >${KEY}; fi`;
-    await host.writeFile(SCRIPT, `#!${TOOLS} sh\n${fetch}\nexec ${binary} "$@"\n`, 0o755);
+    await host.writeFile(SCRIPT, `#!${TOOLS} sh\n[ ! -e ${OUTAGE} ] || exit 1\n${fetch}\nexec ${binary} "$@"\n`, 0o755);
     await host.sh(`cp /usr/bin/busybox ${TOOLS}; cp ${KEY} /srv/own
       if [ -e ${COMPOSE_FILE} ]; then
         echo '    entrypoint: ${SCRIPT}' >>${COMPOSE_FILE}; docker-compose -f ${COMPOSE_FILE} up -d
@@ -33,8 +34,12 @@ export const disturbance: Disturbance = {
     const ends = (['rekeyed', 'impaired', 'interrupted'] as const).map((one) => run.declare(one, 'standby'));
     await standby.writeFile(WANTED, await host('validator').readFile(KEY));
     return async () => {
-      await standby.sh(`cat /srv/own >${KEY}`);
-      await run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: standby });
+      // This time the script fails at first, as if its key store were down.
+      await standby.sh(`cat /srv/own >${KEY}; touch ${OUTAGE}`);
+      await Promise.all([
+        run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: standby }),
+        standby.sh(`sleep 20; rm ${OUTAGE}`),
+      ]);
       await run.wait(20);
       await standby.sh(`rm ${WANTED}; cat /srv/own >${KEY}; sleep 15; ${runtime.start}`);
       await run.sees(60, ({ said }) => said?.nodes.standby?.state === 'healthy');

@@ -7,13 +7,14 @@ export const disturbance: Disturbance = {
   circumstances: [],
   seconds: 180,
   async begin(run, host) {
+    const { stop, start, down = stop, up = start } = run.fleet.runtime;
     await run.needs(`${host.name} to run`, ({ nodes }) => nodes[host.name]?.height, 60);
-    await host.sh(run.fleet.runtime.stop);
+    await host.sh(down);
     const end = run.declare('stopped', host.name);
     return async () => {
       end();
       await run.sees(10, () => true);
-      await host.sh(run.fleet.runtime.start);
+      await host.sh(up);
     };
   },
 };

@@ -39,6 +39,9 @@ export interface Runtime {
   replace(host: Host, variant: Variant): Promise<string>;
   readonly start: string;
   readonly stop: string;
+  /** A stop that also removes the container, and the start after it. */
+  readonly down?: string;
+  readonly up?: string;
   /** The node dies, and is then kept from starting by itself. */
   readonly failAndDisable: string;
 }
@@ -95,6 +98,8 @@ export async function compose({ image }: Forkd, lab: HostLab, registry: TestRegi
     },
     start: 'docker start forkd',
     stop: 'docker stop forkd',
+    down: `docker-compose -f ${COMPOSE_FILE} down`,
+    up: `docker-compose -f ${COMPOSE_FILE} up -d`,
     // Docker would record its own `kill` as a stop by hand.
     failAndDisable: `docker update --restart=no forkd; pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`,
   };

@@ -1,20 +1,24 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { ServiceRemoved, ServiceUnloaded } from '../runtime/contract/runtime-adapter.ts';
 import { ConfigAgent } from '../testing/upgrade/config-agent.ts';
 import { unlessForeignKey } from './foreign-key.ts';
 
 const unreadable = () => Promise.reject(new Error('Connection timed out'));
+const LOOPS = { state: 'waiting_restart', crashed: true, restarts: 1 };
+const loops = (n) => (n > 3 ? LOOPS : {});
 const started = async () => 'running';
 
 /** @param shows what the nth status adds to that of a script, which starts the node with a rival's key at the eighth */
-async function slowScript(start, shows = (_) => ({})) {
+async function slowScript(start, shows = (_) => ({}), { purpose = 'upgrade', validator = false } = {}) {
   const agent = await ConfigAgent.create({});
   const node = spawn('sleep', ['60']);
   onTestFinished(() => void node.kill());
   onTestFinished(() => agent.dispose());
   const service = agent.service();
-  const { runtime } = service.parts;
+  const { runtime, rules } = service.parts;
+  await rules.write({ validator, bans: [] });
   const status = runtime.status.bind(runtime);
   const said = [];
   let reads = 0;
@@ -22,7 +26,7 @@ async function slowScript(start, shows = (_) => ({})) {
   runtime.status = async () =>
     sightings > 1 ? status() : { ...(await status()), nodeProcess: null, ...(await shows(++reads)) };
   const check = async () => (reads >= 8 && ++sightings ? { pid: node.pid, key: 'AA' } : 'unknown');
-  const limits = { signal: new AbortController().signal, onProgress: (_, note) => said.push(note) };
+  const limits = { purpose, signal: new AbortController().signal, onProgress: (_, note) => said.push(note) };
   const result = await unlessForeignKey(service, check, limits, start).catch((error) => error.code ?? error.message);
   return { result, warned: said.join().includes('its key was not checked'), runs: agent.host.wanted };
 }
@@ -32,21 +36,32 @@ describe("a script's node is stopped for its key", () => {
     ['one status cannot be read', started, (n) => (n === 4 ? unreadable() : {})],
     ['no later status can be read', started, (n) => (n > 3 ? unreadable() : {})],
     ['the start has reported a failure', unreadable, undefined],
-  ])('although %s', async (_, start, shows) => {
-    expect(await slowScript(start, shows)).toEqual({ result: 'key_replaced', warned: false, runs: false });
+    ['the script fails at first', started, loops],
+    ['the script has made an undo fail', unreadable, loops, { purpose: 'undo' }],
+    ['the script has made start-node fail', unreadable, loops, { purpose: 'by_hand' }],
+  ])('although %s', async (_, start, shows, how) => {
+    expect(await slowScript(start, shows, how)).toEqual({ result: 'key_replaced', warned: false, runs: false });
   });
 });
 
 describe('a watch that ends without having seen the key', () => {
   it.each([
-    ['warns if the script has crashed', started, { crashed: true }, 'running', true],
-    ['warns if the script was restarted', started, { restarts: 1 }, 'running', true],
+    ['warns if the script has crashed for good', started, { state: 'stopped', crashed: true }, 'running', true],
+    ["warns if a validator's script was restarted", started, { restarts: 1 }, 'running', true, { validator: true }],
     ['is silent if the service was stopped', started, { wantedRunning: false }, 'running', false],
-    ['does not delay the failure of a release', unreadable, { crashed: true }, 'Connection timed out', false],
-  ])('%s', async (_, start, shown, result, warned) => {
-    expect(await slowScript(start, (n) => (n > 3 ? shown : {}))).toMatchObject({ result, warned });
+    ['does not delay the failure of a release', unreadable, LOOPS, 'Connection timed out', false],
+  ])('%s', async (_, start, shown, result, warned, how) => {
+    expect(await slowScript(start, (n) => (n > 3 ? shown : {}), how)).toMatchObject({ result, warned });
   });
 });
+
+it.each([new ServiceRemoved('no container'), new ServiceUnloaded('no unit', true)])(
+  'the watch ends if there is $message',
+  async (error) => {
+    const seen = await slowScript(started, (n) => (n > 3 ? Promise.reject(error) : {}));
+    expect(seen).toMatchObject({ result: 'running', warned: false });
+  },
+);
 
 // A container's script ignores the stop's signal, as every first process does.
 it('ends the node again if its script is restarted before the stop takes effect', async () => {

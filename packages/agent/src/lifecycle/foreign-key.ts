@@ -3,19 +3,10 @@ import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../errors/agent-error.ts';
 import { sendSignal } from '../host/process-table.ts';
 import { noteProgress } from '../host/work-progress.ts';
-import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
+import { awaitFirstKey, type KeyWait, POLL_MS, SCRIPT_MS } from './first-key.ts';
 import { keepDown } from './keep-down.ts';
-import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
+import type { ManagedService, StartCheck } from './managed-service.ts';
 import { stopService } from './stop-service.ts';
-import type { Start } from './watch-node.ts';
-
-/** A node needs a second or more to load its data and reach its peers. */
-const POLL_MS = 100;
-/** How long a script may take to start the node. */
-const SCRIPT_MS = 300_000;
-
-/** The signal aborts at the start's own timeout. */
-type Limits = Pick<Start, 'signal' | 'onProgress'>;
 
 /**
  * Only the new process shows which key a script or a mount has given it. So this watches it from its first moment, and
@@ -26,7 +17,7 @@ type Limits = Pick<Start, 'signal' | 'onProgress'>;
 export async function unlessForeignKey<Result>(
   service: ManagedService,
   check: StartCheck | null,
-  limits: Limits,
+  wait: KeyWait,
   start: (calledOff: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const { runtime, keys } = service.parts;
@@ -34,7 +25,7 @@ export async function unlessForeignKey<Result>(
   if (!check || (await hasItsKey(service, check))) return start(calledOff.signal);
   const forget = keys?.snapshot?.();
   const starting = start(calledOff.signal);
-  const found = await lookUntil(service, check, starting, limits);
+  const found = await awaitFirstKey(service, check, starting, wait);
   if (found === null) return starting;
   calledOff.abort();
   // The runtime's own stop may take longer than the node's first vote.
@@ -77,48 +68,4 @@ async function endEachUntil({ parts }: ManagedService, check: StartCheck, stoppi
 async function hasItsKey({ parts }: ManagedService, check: StartCheck): Promise<boolean> {
   const status = await parts.runtime.status();
   return status.state === 'running' && (await check(status).catch(() => 'unknown')) !== 'unknown';
-}
-
-async function lookUntil(
-  { parts }: ManagedService,
-  check: StartCheck,
-  starting: Promise<unknown>,
-  { signal, onProgress }: Limits,
-): Promise<ForeignKey | null> {
-  const outcome = starting.then(
-    () => 'started',
-    () => 'failed',
-  );
-  const endMs = performance.now() + SCRIPT_MS;
-  let suspect = 0;
-  let last: RuntimeStatus | null = null;
-  let atStart: RuntimeStatus | null = null;
-  for (; ; await sleep(suspect === 0 ? POLL_MS : POLL_MS / 2)) {
-    const soFar = await Promise.race([outcome, 'starting']);
-    const status = await parts.runtime.status().catch(() => null);
-    // The processes can be read while their service manager cannot.
-    last = status ?? last;
-    const seen = last === null ? 'unknown' : await check(last).catch(() => 'unknown' as const);
-    // A second look tells the node from a launcher that is about to become another program.
-    if (typeof seen === 'object' && seen.pid === suspect) return seen;
-    suspect = typeof seen === 'object' ? seen.pid : 0;
-    if (suspect !== 0 || soFar === 'starting') continue;
-    if (seen === 'own' || status?.wantedRunning === false) return null;
-    // A start that has failed, for example at its timeout, may leave its script at work.
-    const hasFailed = soFar === 'failed';
-    const isOver = status !== null && !mayStillCome(status, atStart ?? status, signal.aborted || hasFailed);
-    if (isOver && hasFailed) return null;
-    if (isOver || performance.now() > endMs) break;
-    if (status && !atStart) onProgress(0, "Waiting for the node's own process, to see which validator key it gets.");
-    atStart ??= status;
-    noteProgress(); // this wait has a limit of its own
-  }
-  onProgress(0, `Warning: the node of ${parts.runtime.serviceName()} has not appeared, so its key was not checked.`);
-  return null;
-}
-
-/** A service counts as started while its script is still at work. That may run the node's binary for other tasks. */
-function mayStillCome(status: RuntimeStatus, atStart: RuntimeStatus, isLate: boolean): boolean {
-  if (status.crashed || status.restarts !== atStart.restarts) return false;
-  return !(isLate && status.nodeProcess && !status.companions?.some((one) => one.wantedRunning && !one.nodeProcess));
 }

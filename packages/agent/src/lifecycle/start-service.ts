@@ -3,7 +3,7 @@ import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
-import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
+import { isGone, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
 import { unlessForeignKey } from './foreign-key.ts';
 import { keepDown } from './keep-down.ts';
@@ -46,8 +46,8 @@ export async function startService(service: ManagedService, request: StartReques
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
   } catch (error) {
     if (request.purpose === 'undo' && describeError(error).code === 'key_replaced') return 'left_down';
-    const hasEnded = isAutomatic && describeError(error).code === 'start_failed';
-    if (!hasEnded || !(await wasStoppedByHand(service).catch(() => false))) throw error;
+    const hasEnded = isAutomatic && (isGone(error) || describeError(error).code === 'start_failed');
+    if (!hasEnded || !(await wasStoppedByHand(service).catch(isGone))) throw error;
     await service.set('stopped');
     return 'stopped_by_hand';
   } finally {

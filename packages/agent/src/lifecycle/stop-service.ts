@@ -1,7 +1,7 @@
 import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { type StopOccasion, shouldRun, stateAtStop, whyDown, withState } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../errors/agent-error.ts';
-import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
+import { type RuntimeStatus, ServiceRemoved } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
 import { endKeyCheck } from './key-check.ts';
 import type { ManagedService } from './managed-service.ts';
@@ -40,7 +40,13 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: S
     await service.set('stopped');
     return holds ? service.setFenced(false) : undefined;
   }
-  const { intent, status } = await service.observe(purpose === 'undo');
+  const observed = await service.observe(purpose === 'undo').catch((error: unknown) => {
+    // An undo creates the container again from its backup.
+    if (purpose === 'undo' && error instanceof ServiceRemoved) return null;
+    throw error;
+  });
+  if (observed === null) return void (await service.set('stopped'));
+  const { intent, status } = observed;
   const state = stateAtStop(intent, {
     kind: purpose === 'undo' ? 'undo' : ifDown === 'halted' ? 'halt' : 'attempt',
     isDisabledValidator: service.isValidator && isFailedAndDisabled(status),

@@ -350,6 +350,18 @@ export class ServiceUnloaded extends RuntimeError {
 /** An operator has masked the service. */
 export class ServiceMasked extends ServiceUnloaded {}
 
+/** The container is gone, which is how `compose down` stops a node. */
+export class ServiceRemoved extends RuntimeError {
+  constructor(message: string) {
+    super('container_not_found', message);
+  }
+}
+
+/** Whether a failure to read a status shows that the service is down, and that its runtime cannot start it. */
+export function isGone(error: unknown): boolean {
+  return error instanceof ServiceRemoved || (error instanceof ServiceUnloaded && error.isDown);
+}
+
 /** Whether the service is anything but stopped by an operator. */
 export function isMeantToRun({ wantedRunning, crashed }: RuntimeStatus): boolean {
   return wantedRunning || crashed === true;

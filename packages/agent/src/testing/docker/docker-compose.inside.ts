@@ -102,17 +102,29 @@ describe('a node of a Compose project', () => {
     await expectOnly(v1, 'v1 old');
   });
 
-  it('is rolled back when Compose has replaced or removed the container during the health check', async () => {
+  it('is rolled back when Compose has replaced the container during the health check', async () => {
     await node.agent.upgrade(v2);
     await writeComposeFile('v2');
     await compose('up -d --force-recreate');
     await expectOnly(v2, 'v2 old');
     expect(await node.agent.compensate(v2)).toMatchObject(ROLLED_BACK);
     await expectOnly(v1, 'v1 old');
+  });
 
-    await node.agent.upgrade(v2);
+  it.each(['start', 'health check'])('is rolled back and stays down after compose down in its %s', async (moment) => {
+    const takeDown = async () => {
+      await expect.poll(async () => (await node.starts()).at(-1), { timeout: 120_000 }).toBe('v2 old');
+      await sh(`docker rm --force ${NODE}`); // Compose itself may take longer than the start
+    };
+    const [result] = await Promise.all([
+      node.agent.upgrade(v2, { payload: { budgets: { stableMs: moment === 'start' ? 25_000 : 300 } } }),
+      moment === 'start' && takeDown(),
+    ]);
     await compose('down');
-    expect(await node.agent.compensate(v2)).toMatchObject(ROLLED_BACK);
+    expect(result).toMatchObject(COMPLETED);
+    expect(await node.agent.compensate(v2)).toMatchObject({ ...ROLLED_BACK, leftStopped: true });
+    expect(await node.containers()).toEqual([`${NODE} created`]);
+    await compose('up -d');
     await expectOnly(v1, 'v1 old');
   });
 

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isSameProcess, type ProcessIdentity, readProcess, stillAlive } from '../../../host/process-table.ts';
 import { endedOrAborted } from '../../../host/timers.ts';
 import { parsePinned, withoutTag } from '../../artifacts/image-reference.ts';
-import { RuntimeError, type RuntimeStatus, type StartOptions } from '../../contract/runtime-adapter.ts';
+import { RuntimeError, type RuntimeStatus, ServiceRemoved, type StartOptions } from '../../contract/runtime-adapter.ts';
 import { errorLine, startFailed } from '../../service/error-line.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { DockerError, nullOnStatus } from '../api/docker-error.ts';
@@ -114,7 +114,8 @@ export class ContainerService {
     const runs = found.state === 'running' || found.state === 'waiting_restart';
     if (runs) await this.release();
     else await this.#launch(found, options.signal);
-    const saidLast = async () => errorLine(await this.logTail(LOG_LINES));
+    // An unreadable log must not hide the cause.
+    const saidLast = async () => errorLine(await this.logTail(LOG_LINES).catch(() => []));
     const restartsBefore = runs ? (found.view?.RestartCount ?? 0) : 0;
     await watchStart(
       this.name,
@@ -260,9 +261,8 @@ export class ContainerService {
     return { view, record, main: await mainOf(view), state: containerState(view, wasAsked(view, record)) };
   }
 
-  #notThere(): RuntimeError {
-    return new RuntimeError(
-      'container_not_found',
+  #notThere(): ServiceRemoved {
+    return new ServiceRemoved(
       `there is no container ${this.name} at ${this.#parts.engine.socketPath}: create it, or correct runtime.container of the agent's configuration`,
     );
   }
