@@ -18,21 +18,24 @@ export interface KeyWait extends Pick<Start, 'signal' | 'onProgress'> {
 /**
  * Follows a start until it is over and its node has shown a key, or cannot be expected any more. A start that has failed
  * may leave its script at work.
- * @returns null unless that is another node's key
+ * @returns another node's key; `unseen` if the runtime would go on restarting a script that nobody watches; else null
  */
 export async function awaitFirstKey(
   service: ManagedService,
   check: StartCheck,
   starting: Promise<unknown>,
   { signal, onProgress, purpose }: KeyWait,
-): Promise<ForeignKey | null> {
-  const { runtime } = service.parts;
+): Promise<ForeignKey | 'unseen' | null> {
+  const { runtime, keys } = service.parts;
+  const isStandby = keys?.isStandby?.() === true;
+  const isLastTry = purpose === 'undo' || purpose === 'by_hand';
   const outcome = starting.then(
     () => 'started',
     () => 'failed',
   );
   const endMs = performance.now() + SCRIPT_MS;
   let suspect = 0;
+  let earlyRestarts = 0;
   let hadOwnKey = false;
   let last: RuntimeStatus | null = null;
   let atStart: RuntimeStatus | null = null;
@@ -49,11 +52,16 @@ export async function awaitFirstKey(
     if (suspect !== 0 || soFar === 'starting') continue;
     if (seen === 'own' || status === 'gone' || status?.wantedRunning === false) return null;
     const hasFailed = soFar === 'failed';
-    // Neither an undo nor the news that a validator is down should wait for a script that keeps failing.
-    const awaitsRetries = !hadOwnKey && !service.isValidator && (!hasFailed || ['undo', 'by_hand'].includes(purpose));
+    // Neither an undo nor the news that a signer is down should wait for a script that keeps failing.
+    const awaitsRetries = !hadOwnKey && isStandby && (!hasFailed || isLastTry);
     const isOver = status && !mayStillCome(status, atStart ?? status, signal.aborted || hasFailed, awaitsRetries);
     if (isOver && hasFailed) return null;
-    if (isOver || performance.now() > endMs) break;
+    const isDue = performance.now() > endMs;
+    // One that failed only at first may be making progress now.
+    const keepsFailing = status !== null && (status.state === 'waiting_restart' || status.restarts > earlyRestarts);
+    if (isDue && !isOver && isLastTry && keepsFailing) return 'unseen';
+    if (isOver || isDue) break;
+    if (status && performance.now() < endMs - SCRIPT_MS / 2) earlyRestarts = status.restarts;
     if (status && !atStart) onProgress(0, "Waiting for the node's own process, to see which validator key it gets.");
     atStart ??= status;
     noteProgress(); // this wait has a limit of its own

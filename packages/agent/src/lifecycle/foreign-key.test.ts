@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ServiceRemoved, ServiceUnloaded } from '../runtime/contract/runtime-adapter.ts';
 import { ConfigAgent } from '../testing/upgrade/config-agent.ts';
 import { unlessForeignKey } from './foreign-key.ts';
@@ -11,20 +11,23 @@ const loops = (n) => (n > 3 ? LOOPS : {});
 const started = async () => 'running';
 
 /** @param shows what the nth status adds to that of a script, which starts the node with a rival's key at the eighth */
-async function slowScript(start, shows = (_) => ({}), { purpose = 'upgrade', validator = false } = {}) {
+async function slowScript(start, shows = (_) => ({}), { purpose = 'upgrade', isStandby = true } = {}) {
   const agent = await ConfigAgent.create({});
   const node = spawn('sleep', ['60']);
   onTestFinished(() => void node.kill());
   onTestFinished(() => agent.dispose());
+  agent.keys = { follow: async () => undefined, newKey: async () => null, isStandby: () => isStandby };
   const service = agent.service();
   const { runtime, rules } = service.parts;
-  await rules.write({ validator, bans: [] });
+  await rules.write({ validator: true, bans: [] }); // a former signer keeps its type
   const status = runtime.status.bind(runtime);
   const said = [];
   let reads = 0;
   let sightings = 0;
   runtime.status = async () =>
-    sightings > 1 ? status() : { ...(await status()), nodeProcess: null, ...(await shows(++reads)) };
+    sightings > 1 || !agent.host.wanted
+      ? status()
+      : { ...(await status()), nodeProcess: null, ...(await shows(++reads)) };
   const check = async () => (reads >= 8 && ++sightings ? { pid: node.pid, key: 'AA' } : 'unknown');
   const limits = { purpose, signal: new AbortController().signal, onProgress: (_, note) => said.push(note) };
   const result = await unlessForeignKey(service, check, limits, start).catch((error) => error.code ?? error.message);
@@ -47,12 +50,26 @@ describe("a script's node is stopped for its key", () => {
 describe('a watch that ends without having seen the key', () => {
   it.each([
     ['warns if the script has crashed for good', started, { state: 'stopped', crashed: true }, 'running', true],
-    ["warns if a validator's script was restarted", started, { restarts: 1 }, 'running', true, { validator: true }],
+    ["warns if a validator's script was restarted", started, { restarts: 1 }, 'running', true, { isStandby: false }],
     ['is silent if the service was stopped', started, { wantedRunning: false }, 'running', false],
     ['does not delay the failure of a release', unreadable, LOOPS, 'Connection timed out', false],
   ])('%s', async (_, start, shown, result, warned, how) => {
     expect(await slowScript(start, (n) => (n > 3 ? shown : {}), how)).toMatchObject({ result, warned });
   });
+});
+
+it.each([
+  ['keeps failing is stopped after an undo', LOOPS, 'undo', { result: 'key_unconfirmed', runs: false }],
+  ['keeps failing is left to the health check', LOOPS, 'upgrade', { warned: true, runs: true }],
+  ['is still at work is left alone', {}, 'undo', { warned: true, runs: true }],
+])("after five minutes, a standby's script that %s", async (_, shown, purpose, expected) => {
+  const now = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, 'now');
+  const shows = (n) => {
+    if (n === 5) clock.mockImplementation(() => now() + 300_000);
+    return n > 3 ? shown : {};
+  };
+  expect(await slowScript(started, shows, { purpose }).finally(() => clock.mockRestore())).toMatchObject(expected);
 });
 
 it.each([new ServiceRemoved('no container'), new ServiceUnloaded('no unit', true)])(

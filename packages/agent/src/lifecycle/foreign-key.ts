@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { RunState } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../errors/agent-error.ts';
 import { sendSignal } from '../host/process-table.ts';
@@ -12,7 +13,7 @@ import { stopService } from './stop-service.ts';
  * Only the new process shows which key a script or a mount has given it. So this watches it from its first moment, and
  * ends it if that is another node's key.
  * @param start its signal aborts in that case
- * @throws AgentError `key_replaced`; the node then stays down
+ * @throws AgentError `key_replaced` | `key_unconfirmed`; the node then stays down
  */
 export async function unlessForeignKey<Result>(
   service: ManagedService,
@@ -29,20 +30,27 @@ export async function unlessForeignKey<Result>(
   if (found === null) return starting;
   calledOff.abort();
   // The runtime's own stop may take longer than the node's first vote.
-  sendSignal(found.pid, 'SIGTERM');
+  if (found !== 'unseen') sendSignal(found.pid, 'SIGTERM');
+  const state = found === 'unseen' ? 'stopped' : 'key_replaced';
   // A heartbeat may have taken that process for a person's start, and the key for the node's own.
-  await endEachUntil(service, check, stopForKey(service, starting)).finally(() => forget?.());
-  await service.set('key_replaced');
+  await endEachUntil(service, check, stopForKey(service, state, starting)).finally(() => forget?.());
+  await service.set(state);
   await keepDown(service);
+  if (found === 'unseen') {
+    throw new AgentError(
+      'key_unconfirmed',
+      `${runtime.serviceName()} was stopped, because it failed for five minutes before its node showed a key, and a later try could load a validator's key unnoticed: see its log, remove the cause, and run \`hoodcloud-agent start-node\``,
+    );
+  }
   throw new AgentError(
     'key_replaced',
     `${runtime.serviceName()} was stopped at once, because it began with another validator key than before (${found.key}), and that key may be in use elsewhere: check its unit, start script and key files before you start it. \`hoodctl node list\` shows which node signs. Only if none runs with that key, use \`hoodcloud-agent start-node --force\``,
   );
 }
 
-async function stopForKey(service: ManagedService, starting: Promise<unknown>): Promise<void> {
+async function stopForKey(service: ManagedService, state: RunState, starting: Promise<unknown>): Promise<void> {
   const stop = { purpose: 'ban', signal: timeoutSignal(SCRIPT_MS) } as const;
-  await service.set('key_replaced');
+  await service.set(state);
   await Promise.allSettled([stopService(service, stop), starting]);
   // The end of the start may have lifted the hold.
   await stopService(service, stop);

@@ -54,6 +54,8 @@ export interface KeyWatch {
    * @param confirmed for a start by hand: the keys that the control plane has found unused
    */
   startCheck?(confirmed?: readonly string[]): StartCheck | null;
+  /** Whether it last ran without an active validator's key. Its node type does not follow a failover. */
+  isStandby?(): boolean;
   /** @returns what forgets all that is learnt from now on */
   snapshot?(): () => Promise<unknown>;
 }

@@ -158,5 +158,5 @@ function doubtAbout({ holderRuns }: StartBan, { parts }: ManagedService): string
   // The key check removes this field, and every message of the control plane has it.
   if (parts.rules.read()?.checkedKeys === undefined)
     return ' The control plane did not answer, so that is only the last that this host has heard.';
-  return holderRuns ? '' : ' It has crashed or its agent is offline, so it may sign or start again.';
+  return holderRuns ? '' : ' It has crashed, or its agent is offline or cannot see it, so it may sign or start again.';
 }

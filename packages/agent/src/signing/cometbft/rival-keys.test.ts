@@ -30,6 +30,7 @@ async function node() {
   const rivals = new RivalKeys({ probes }, stateFile(join(home, 'rivals.json')));
   return {
     give,
+    isStandby: () => rivals.isStandby(),
     follow: (own) => rivals.follow(child.pid, own),
     check: () => rivals.startCheck()({ mainPid: child.pid }),
   };
@@ -56,4 +57,16 @@ it('accepts the key with which an operator has started the node, before that has
   await give(STAKED);
   await follow();
   expect(await check()).toBe('own');
+});
+
+it('tells a standby by the key that it last ran with', async () => {
+  const { give, follow, isStandby } = await node();
+  const seen = [isStandby()];
+  for (const [own, config] of [[STAKED], [SPARE], [STAKED, SIGNER]]) {
+    await give(own, config);
+    await follow(own);
+    await follow();
+    seen.push(isStandby());
+  }
+  expect(seen).toEqual([false, false, true, false]);
 });

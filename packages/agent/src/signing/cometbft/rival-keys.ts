@@ -13,16 +13,23 @@ const ANSWER_MS = 5_000;
 const PAGE = 100;
 const MAX_PAGES = 20;
 
+interface KnownKeys {
+  readonly validators: readonly string[];
+  /** The key that the node last ran with; empty if its remote signer has not shown it. */
+  readonly own: string;
+  readonly isRemote: boolean;
+}
+
 /**
  * The keys of the chain's validators, apart from the one that this node runs with. Any other new key is harmless, and
  * some sentries make one at each start.
  */
 export class RivalKeys {
   readonly #component: SigningComponent;
-  readonly record: StateFile<readonly string[]>;
+  readonly record: StateFile<KnownKeys>;
   #asked = { mainPid: 0, own: '', atMs: 0 };
 
-  constructor(component: SigningComponent, stored: StateFile<readonly string[]>) {
+  constructor(component: SigningComponent, stored: StateFile<KnownKeys>) {
     this.#component = component;
     this.record = stored;
   }
@@ -35,15 +42,25 @@ export class RivalKeys {
     const live = await this.#liveKey(mainPid);
     if (live === null) return;
     const listed = own === undefined ? null : await this.#validators().catch(() => null);
-    // The key of a remote signer must not be loaded from a file either.
-    const allowed = live.address === null ? [] : [own ?? live.address];
-    await this.record.write((listed ?? this.record.read() ?? []).filter((one) => !allowed.includes(one)).sort());
+    const known = this.record.read();
+    await this.record.write({
+      validators: listed?.sort() ?? known?.validators ?? [],
+      own: own ?? live.address ?? known?.own ?? '',
+      isRemote: live.address === null,
+    });
     if (own !== undefined && listed !== null) this.#asked = { mainPid, own, atMs: Date.now() };
+  }
+
+  isStandby(): boolean {
+    const { validators = [], own = '' } = this.record.read() ?? {};
+    return validators.length > 0 && !validators.includes(own);
   }
 
   /** Null if no rival is known. */
   startCheck(confirmed: readonly string[] = []): StartCheck | null {
-    const rivals = (this.record.read() ?? []).filter((one) => !confirmed.includes(one));
+    const { validators = [], own, isRemote } = this.record.read() ?? {};
+    // The key of a remote signer must not be loaded from a file either.
+    const rivals = validators.filter((one) => (isRemote || one !== own) && !confirmed.includes(one));
     if (rivals.length === 0) return null;
     return async ({ mainPid }) => {
       const live = mainPid === null ? null : await this.#liveKey(mainPid);

@@ -43,6 +43,10 @@ export class ComponentKeys implements KeyWatch {
     return () => Promise.all(saved.map(([record, value]) => record.write(value)));
   }
 
+  isStandby(): boolean {
+    return this.#rivals.isStandby();
+  }
+
   startCheck(confirmed?: readonly string[]): StartCheck | null {
     const checks = this.#services.flatMap((keys) => keys.startCheck() ?? []);
     const ofCometBft = this.#rivals.startCheck(confirmed);

@@ -263,7 +263,7 @@ export class ContainerService {
 
   #notThere(): ServiceRemoved {
     return new ServiceRemoved(
-      `there is no container ${this.name} at ${this.#parts.engine.socketPath}: create it, or correct runtime.container of the agent's configuration`,
+      `there is no container ${this.name} at ${this.#parts.engine.socketPath}: create it without starting it (\`compose up --no-start\`), or correct runtime.container of the agent's configuration`,
     );
   }
 }
