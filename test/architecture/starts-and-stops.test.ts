@@ -8,11 +8,11 @@ const SOURCE = resolve(import.meta.dirname, '../../packages/agent/src');
 /** Whatever its receiver is called, so that an alias hides nothing. A hold counts, because ending one can start a node. */
 const METHOD =
   /[\w)\]]*\??\.(?:start|stop|restart|shutDown|hold|release|requestStart|queueStart|stopIfStarted)(?=\(|\?\.\(|\.(?:bind|call|apply)\b)/g;
-const COMMAND = /(?:[sS]ystemctl|docker)[^\n]*[[(]'(?:start|stop|restart|kill)'/g;
+const COMMAND = /(?:[sS]ystemctl|docker)[^\n]*[[(]'(?:start|stop|restart|kill)'|(?<!function )\bsendSignal(?=\()/g;
 
 const PROCEDURES = {
   'lifecycle/start-service.ts': ['runtime.start'],
-  'lifecycle/stop-service.ts': ['runtime.hold', 'runtime.stop'],
+  'lifecycle/stop-service.ts': ['runtime.hold', 'runtime.stop', 'sendSignal'],
   'lifecycle/keep-down.ts': ['runtime.release'],
 };
 
@@ -29,6 +29,7 @@ const NOT_NODES = {
   'app/node-commands.ts': ['runtime.shutDown'], // the supervisor of a node that has been stopped
   'app/run-host.ts': ['watch.start'],
   'host/disk-reserve.ts': ['this.release'],
+  'host/run-command.ts': ['sendSignal'], // a command that the agent runs
   'self-upgrade/agent-adapter.ts': ['super.start'],
   'self-upgrade/self-upgrade.ts': ["systemctl.run('start'"],
   'upgrade/attempt/attempt-operations.ts': ['reserve.release'],
@@ -55,6 +56,7 @@ it.each([
   'const go = node.start.bind(node)',
   "await systemctl.run('start', unit, signal)",
   "await callProgram('docker', ['restart', name])",
+  "sendSignal(pid, 'SIGTERM')",
 ])('notices %s', (line) => {
   expect(callsIn(line)).toHaveLength(1);
 });

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ServiceRemoved, ServiceUnloaded } from '../runtime/contract/runtime-adapter.ts';
 import { ConfigAgent } from '../testing/upgrade/config-agent.ts';
 import { unlessForeignKey } from './foreign-key.ts';
+import { stopService } from './stop-service.ts';
 
 const unreadable = () => Promise.reject(new Error('Connection timed out'));
 const LOOPS = { state: 'waiting_restart', crashed: true, restarts: 1 };
@@ -98,4 +99,19 @@ it('ends the node again if its script is restarted before the stop takes effect'
   const limits = { signal: new AbortController().signal, onProgress: () => undefined };
   await expect(unlessForeignKey(service, check, limits, started)).rejects.toMatchObject({ code: 'key_replaced' });
   expect((await exits).map(([, signal]) => signal)).toEqual(['SIGTERM', 'SIGTERM']);
+});
+
+it("ends a standby's node that its script starts with the key while an undo waits for the stop", async () => {
+  const agent = await ConfigAgent.create({});
+  onTestFinished(() => agent.dispose());
+  const node = spawn('sleep', ['8']);
+  const exit = once(node, 'exit');
+  agent.keys = {
+    ...{ follow: async () => undefined, newKey: async () => null, isStandby: () => true },
+    startCheck: () => async () => (node.signalCode === null ? { pid: node.pid, key: 'AA' } : 'unknown'),
+  };
+  const service = agent.service();
+  service.parts.runtime.stop = () => exit;
+  await stopService(service, { purpose: 'undo', signal: AbortSignal.timeout(60_000) });
+  expect(await exit).toEqual([null, 'SIGTERM']);
 });

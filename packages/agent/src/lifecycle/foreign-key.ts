@@ -1,13 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunState } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../errors/agent-error.ts';
-import { sendSignal } from '../host/process-table.ts';
-import { noteProgress } from '../host/work-progress.ts';
-import { awaitFirstKey, type KeyWait, POLL_MS, SCRIPT_MS } from './first-key.ts';
+import { awaitFirstKey, type KeyWait, SCRIPT_MS } from './first-key.ts';
 import { keepDown } from './keep-down.ts';
 import type { ManagedService, StartCheck } from './managed-service.ts';
-import { stopService } from './stop-service.ts';
+import { endEachUntil, stopService } from './stop-service.ts';
 
 /**
  * Only the new process shows which key a script or a mount has given it. So this watches it from its first moment, and
@@ -29,11 +26,10 @@ export async function unlessForeignKey<Result>(
   const found = await awaitFirstKey(service, check, starting, wait);
   if (found === null) return starting;
   calledOff.abort();
-  // The runtime's own stop may take longer than the node's first vote.
-  if (found !== 'unseen') sendSignal(found.pid, 'SIGTERM');
   const state = found === 'unseen' ? 'stopped' : 'key_replaced';
+  const stopping = stopForKey(service, state, starting);
   // A heartbeat may have taken that process for a person's start, and the key for the node's own.
-  await endEachUntil(service, check, stopForKey(service, state, starting)).finally(() => forget?.());
+  await endEachUntil(service, check, stopping, found === 'unseen' ? undefined : found).finally(forget);
   await service.set(state);
   await keepDown(service);
   if (found === 'unseen') {
@@ -54,22 +50,6 @@ async function stopForKey(service: ManagedService, state: RunState, starting: Pr
   await Promise.allSettled([stopService(service, stop), starting]);
   // The end of the start may have lifted the hold.
   await stopService(service, stop);
-}
-
-/**
- * Docker may restart the script before the hold is in place. And a container's first process ignores a signal until it
- * has a handler for it, so the stop's one signal may be lost.
- */
-async function endEachUntil({ parts }: ManagedService, check: StartCheck, stopping: Promise<void>): Promise<void> {
-  const stopped = stopping.then(() => true);
-  while (!(await Promise.race([stopped, sleep(POLL_MS, false)]))) {
-    const seen = await parts.runtime
-      .status()
-      .then(check)
-      .catch(() => 'unknown');
-    if (typeof seen === 'object') sendSignal(seen.pid, 'SIGTERM');
-    noteProgress(); // the stop has a limit of its own
-  }
 }
 
 /** Whoever has started the node meanwhile has chosen its key. */

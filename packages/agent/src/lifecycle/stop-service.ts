@@ -1,10 +1,14 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { type StopOccasion, shouldRun, stateAtStop, whyDown, withState } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../errors/agent-error.ts';
+import { sendSignal } from '../host/process-table.ts';
+import { noteProgress } from '../host/work-progress.ts';
 import { type RuntimeStatus, ServiceRemoved } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
+import { POLL_MS } from './first-key.ts';
 import { endKeyCheck } from './key-check.ts';
-import type { ManagedService } from './managed-service.ts';
+import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
 
 /** `named`: a person was told that the node is down. `halted`: it is down for its fork. */
 export type IfDown = 'refuse' | 'named' | 'halted';
@@ -24,13 +28,39 @@ export interface Stop {
  * @throws RuntimeError `stop_overrun`
  */
 export async function stopService(service: ManagedService, stop: Stop): Promise<void> {
-  const { runtime } = service.parts;
+  const { runtime, keys } = service.parts;
   const { purpose, signal } = stop;
   await recordStop(service, stop);
+  // The script of the start that has failed may still be at work.
+  const check = purpose === 'undo' && keys?.isStandby?.() ? keys.startCheck?.() : null;
   if (purpose !== 'by_hand' || stop.holds) await runtime.hold();
-  await runtime.stop(signal);
+  const stopping = runtime.stop(signal);
+  await (check ? endEachUntil(service, check, stopping) : stopping);
   // Again, because the agent may have seen it running in between.
   if (purpose === 'by_hand') await service.set('stopped');
+}
+
+/**
+ * Ends each process with another node's key until the service has stopped. Docker may restart a script before the hold
+ * is in place, and a container's first process ignores a signal until it has a handler, so the stop's own may be lost.
+ */
+export async function endEachUntil(
+  { parts }: ManagedService,
+  check: StartCheck,
+  stopping: Promise<void>,
+  found?: ForeignKey,
+): Promise<void> {
+  // The runtime's own stop may take longer than the node's first vote.
+  if (found) sendSignal(found.pid, 'SIGTERM');
+  const stopped = stopping.then(() => true);
+  while (!(await Promise.race([stopped, sleep(POLL_MS, false)]))) {
+    const seen = await parts.runtime
+      .status()
+      .then(check)
+      .catch(() => 'unknown');
+    if (typeof seen === 'object') sendSignal(seen.pid, 'SIGTERM');
+    noteProgress(); // the stop has a limit of its own
+  }
 }
 
 async function recordStop(service: ManagedService, { purpose, ifDown, holds }: Stop): Promise<void> {

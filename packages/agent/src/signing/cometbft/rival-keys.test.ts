@@ -32,7 +32,7 @@ async function node() {
     give,
     isStandby: () => rivals.isStandby(),
     follow: (own) => rivals.follow(child.pid, own),
-    check: () => rivals.startCheck()({ mainPid: child.pid }),
+    check: (mainPid = child.pid) => rivals.startCheck()({ mainPid }),
   };
 }
 
@@ -69,4 +69,14 @@ it('tells a standby by the key that it last ran with', async () => {
     seen.push(isStandby());
   }
   expect(seen).toEqual([false, false, true, false]);
+});
+
+it("does not take a restart between a failed start and its undo for an operator's", async () => {
+  const { give, follow, check } = await node();
+  await give(SPARE);
+  await follow(SPARE);
+  expect(await check(null)).toBe('unknown');
+  await give(STAKED);
+  await follow();
+  expect(await check()).toMatchObject({ key: STAKED });
 });

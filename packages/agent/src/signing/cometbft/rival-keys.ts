@@ -10,6 +10,8 @@ import { liveKeySource, readKeyFile } from './local-key.ts';
 
 const REFRESH_MS = 600_000;
 const ANSWER_MS = 5_000;
+/** Longer than an undo takes to begin. */
+const DOUBT_MS = 15_000;
 const PAGE = 100;
 const MAX_PAGES = 20;
 
@@ -28,6 +30,8 @@ export class RivalKeys {
   readonly #component: SigningComponent;
   readonly record: StateFile<KnownKeys>;
   #asked = { mainPid: 0, own: '', atMs: 0 };
+  /** Until then, a process may come from a start of the agent that has not shown the node's own key. */
+  #doubtsUntilMs = 0;
 
   constructor(component: SigningComponent, stored: StateFile<KnownKeys>) {
     this.#component = component;
@@ -42,6 +46,7 @@ export class RivalKeys {
     const live = await this.#liveKey(mainPid);
     if (live === null) return;
     const listed = own === undefined ? null : await this.#validators().catch(() => null);
+    if (performance.now() < this.#doubtsUntilMs) return;
     const known = this.record.read();
     await this.record.write({
       validators: listed?.sort() ?? known?.validators ?? [],
@@ -64,8 +69,11 @@ export class RivalKeys {
     if (rivals.length === 0) return null;
     return async ({ mainPid }) => {
       const live = mainPid === null ? null : await this.#liveKey(mainPid);
+      this.#doubtsUntilMs = performance.now() + DOUBT_MS;
       if (live === null) return 'unknown';
-      return live.address !== null && rivals.includes(live.address) ? { pid: live.pid, key: live.address } : 'own';
+      if (live.address !== null && rivals.includes(live.address)) return { pid: live.pid, key: live.address };
+      this.#doubtsUntilMs = 0;
+      return 'own';
     };
   }
 
