@@ -156,7 +156,6 @@ export class CrashLane {
     const harmed = cell.release === 'recalled' ? await this.#recall(upgrade, to) : upgrade;
     let atBoot: CrashOutcome['atBoot'] = null;
     const pid = await this.#pidAtPoint(harmed);
-    // The middle of a step is an estimate. After a slow first run, it can lie beyond the whole swap.
     const runsNew = (await this.#crash.instances()).some(({ executable }) => executable === to.executable);
     await harm({
       crash: this.#crash,

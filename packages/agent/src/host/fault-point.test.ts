@@ -17,12 +17,17 @@ const PROGRAM = `
   const point = faultPointFromEnvironment(process.env);
   await point('before:backup_state');
   await point('before:stop_node');
+  void point('during:stop_node');
+  await point('after:stop_node');
   console.log('went on');
 `;
 
-it('records the named point and stops there, and passes it after a resume or restart', async () => {
+it.each([
+  ['before:stop_node', '0'],
+  ['during:stop_node', '600000'],
+])('stops at %s, by the next point, and passes it after a resume or restart', async (point, delay) => {
   const file = join(folder, 'reached');
-  const fault = { HOODCLOUD_FAULT: 'before:stop_node', HOODCLOUD_FAULT_FILE: file };
+  const fault = { HOODCLOUD_FAULT: point, HOODCLOUD_FAULT_AFTER_MS: delay, HOODCLOUD_FAULT_FILE: file };
   const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', PROGRAM], {
     env: { ...process.env, ...fault },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -30,14 +35,14 @@ it('records the named point and stops there, and passes it after a resume or res
   try {
     const state = async () => (await readFile(`/proc/${child.pid}/stat`, 'utf8')).split(') ').at(-1)?.[0];
     await vi.waitFor(async () => expect(await state()).toBe('T'), 30_000);
-    expect(await readFile(file, 'utf8')).toBe(`before:stop_node ${child.pid}\n`);
+    expect(await readFile(file, 'utf8')).toBe(`${point} ${child.pid}\n`);
     child.kill('SIGCONT');
     const [said] = await once(child.stdout, 'data');
     expect(String(said)).toBe('went on\n');
   } finally {
     child.kill('SIGKILL');
   }
-  await faultPointFromEnvironment(fault)('before:stop_node'); // it would stop this very process
+  await faultPointFromEnvironment(fault)(point); // it would stop this very process
 });
 
 it('does nothing without the variables', async () => {

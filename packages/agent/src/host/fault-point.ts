@@ -14,7 +14,7 @@ export const noFaultPoint: FaultPoint = async () => undefined;
  * stop there again.
  *
  * `HOODCLOUD_FAULT_AFTER_MS` (default 0) delays the stop. `during:` points are not awaited, so with a delay the process
- * stops in the middle of the action.
+ * stops in the middle of the action, or at the next point if the action takes less time.
  *
  * `HOODCLOUD_FAULT=@FILE` reads `<point> <delay>` from that file at every point, so a test can change both without
  * restarting the agent.
@@ -22,12 +22,20 @@ export const noFaultPoint: FaultPoint = async () => undefined;
 export function faultPointFromEnvironment(env: NodeJS.ProcessEnv): FaultPoint {
   const { HOODCLOUD_FAULT: fault, HOODCLOUD_FAULT_FILE: file, HOODCLOUD_FAULT_AFTER_MS: delay } = env;
   if (fault === undefined || fault === '' || file === undefined) return noFaultPoint;
+  let due: string | null = null;
+  const stopIfDue = (): void => {
+    if (due === null) return;
+    appendFileSync(file, `${due} ${process.pid}\n`, { flush: true });
+    due = null;
+    process.kill(process.pid, 'SIGSTOP');
+  };
   return async (name) => {
+    stopIfDue();
     const [wanted, afterMs] = fault.startsWith('@') ? readFileSync(fault.slice(1), 'utf8').split(' ') : [fault, delay];
     if (name !== wanted || wasReached(file, name)) return;
+    due = name;
     await sleep(Number(afterMs ?? 0));
-    appendFileSync(file, `${name} ${process.pid}\n`, { flush: true });
-    process.kill(process.pid, 'SIGSTOP');
+    if (due === name) stopIfDue();
   };
 }
 
