@@ -134,7 +134,8 @@ describe('a swap of containers', () => {
           if (way === 'forward') {
             await swapTo(artifact, next);
             expect(await next.isArtifactInstalled(artifact.checksum)).toBe(true);
-            expect(Object.keys(await shown()).sort()).toEqual([node.name]);
+            // The placeholder keeps the volume until the start.
+            expect(Object.keys(await shown()).sort()).toEqual([node.name, `${node.name}.new`]);
           }
           const dying = new FailingDockerApi(step, when);
           await node
