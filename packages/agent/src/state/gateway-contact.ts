@@ -38,7 +38,10 @@ export class ContactLog {
 
   static async open(stateDir: string, log: Logger): Promise<ContactLog> {
     const opened = new ContactLog(stateDir, log);
-    opened.#lastContactAt = (await readContact(stateDir))?.last_contact_at ?? null;
+    const stored = await readContact(stateDir);
+    opened.#lastContactAt = stored?.last_contact_at ?? null;
+    // An agent that was killed, or lost its power, has not recorded the end of its connection.
+    if (stored?.connected) opened.away('the agent is still connecting');
     return opened;
   }
 
