@@ -59,17 +59,15 @@ async function requirePatiently(params: ActionParams): Promise<unknown> {
 /** A node that is not running cannot answer, and the release may be its fix, so its problem is only returned. */
 async function requireProbeValues(check: ProbeCheck): Promise<string | null> {
   const problem = await neverReported(check, 'probes');
-  if (problem === null || check.before.mainPid === null || check.before.crashed) return problem;
+  if (problem === null || isDown(check)) return problem;
   const advice =
     'Correct profile.yaml or agent.yaml; if only the new version reports it, set health.check_before_stop: false';
   throw new AgentError('probe_unmatched', `${problem}. ${advice}`);
 }
 
 /** Null if nothing from this source is missing, or if the node is at a fork and must be swapped whatever it answers. */
-async function neverReported(
-  { probes, healthProbes, purpose }: ProbeCheck,
-  source: 'probes' | 'prometheus',
-): Promise<string | null> {
+async function neverReported(check: ProbeCheck, source: 'probes' | 'prometheus'): Promise<string | null> {
+  const { probes, healthProbes, purpose } = check;
   if (probes === undefined || healthProbes === undefined || !applies('host_checks', purpose)) return null;
   const wanted = healthProbes.probes;
   const sourceOf = (selector: string) => (probeOf(metricNameOf(selector), wanted) ? 'probes' : 'prometheus');
@@ -86,7 +84,13 @@ async function neverReported(
   if (missing.length === 0) return null;
   const byName = new Map(Object.entries(valueErrors));
   const causes = new Set(missing.map((one) => byName.get(one) ?? (error || `the metrics page has no series ${one}`)));
-  return `the health check needs ${missing.join(', ')}, which the node has never reported: ${[...causes].join('; ')}`;
+  // The agent forgets at its own restart what a node has reported.
+  const lack = isDown(check) ? 'cannot be read while the node is down' : 'the node has never reported';
+  return `the health check needs ${missing.join(', ')}, which ${lack}: ${[...causes].join('; ')}`;
+}
+
+function isDown({ before }: ProbeCheck): boolean {
+  return before.mainPid === null || before.crashed === true;
 }
 
 type HostCheck = Pick<

@@ -57,7 +57,9 @@ it('lets a node be upgraded whose probe has stopped working, unless the profile 
 it.each([{ mainPid: null }, { crashed: true }])('only notes the problem for a node with %o', async (state) => {
   rpc = [503, ''];
   const notes = await check(height('result.blocks'), { before: { ...RUNNING, ...state } });
-  expect(notes).toEqual([expect.stringContaining('answered 503')]);
+  expect(notes).toEqual([
+    expect.stringMatching(/needs height, which cannot be read while the node is down.*answered 503/),
+  ]);
 });
 
 it.each(['peer', 'peers{state="on"}'])('only notes the missing Prometheus series %s', async (selector) => {
