@@ -115,6 +115,26 @@ describe('signing', () => {
     expect((await hoodctl('node list --chain eth')).out).toContain('signing (2 of 4 keys)');
   });
 
+  it('counts a key once after a failover, unless both of its nodes are down', async () => {
+    const set = (name: string, row: object) => db.updateTable('nodes').set(row).where('name', '=', name).execute();
+    const stop = async (name: string, signing: object) => {
+      await set(name, { state: 'down', signing: json({ ...signing, status: 'not_signing' }) });
+      await db.updateTable('node_components').set({ active: false }).where('node_id', '=', ids[name]).execute();
+    };
+    const ids: Record<string, string> = {};
+    for (const name of ['pair-old', 'pair-new']) {
+      ids[name] = await insertNode(db, { name, chain_profile_id: 'pair' });
+      onTestFinished(async () => void (await set(name, { signing: null, node_type: 'full' })));
+    }
+    const signing = await setSigning(db, 'pair-%');
+    await stop('pair-old', signing);
+    const { out } = await hoodctl('signing --chain pair');
+    expect(out).toMatch(/^1 of 1 validator signing\n/);
+    expect(out).not.toContain('pair-old');
+    await stop('pair-new', signing);
+    expect((await hoodctl('signing --chain pair')).out).toMatch(/^0 of 2 validators signing, 2 not signing\n/);
+  });
+
   it('pages through exactly the nodes that have a signing status', async () => {
     const seen: ValidatorPage['items'] = [];
     for (let cursor: string | null = ''; cursor !== null; ) {

@@ -57,6 +57,8 @@ export interface Said {
   /** Those that are not resolved. */
   readonly incidents: readonly Incident[];
   readonly incidentsInMetrics: number | null;
+  /** The count in the headline of `hoodctl signing`. */
+  readonly validatorsNotSigning: number;
   readonly rollout: RolloutSaid | null;
 }
 

@@ -3,6 +3,7 @@ import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
 import type { NodeSaid, RolloutSaid, Said } from './history.ts';
 
 export interface Api {
@@ -13,9 +14,10 @@ export interface Api {
 
 /** What the product says now, through fields that every drilled release has. @throws Error if the API does not answer */
 export async function listen(api: Api): Promise<Said> {
-  const [nodes, incidents, rollout, incidentsInMetrics] = await Promise.all([
+  const [nodes, incidents, validators, rollout, incidentsInMetrics] = await Promise.all([
     get<Page<NodeView>>(api, '/nodes'),
     get<Page<IncidentView>>(api, '/incidents?status=open'),
+    get<ValidatorPage>(api, '/validators'),
     newestRollout(api),
     textAt(api, api.metricsUrl).then(countIncidents, () => null),
   ]);
@@ -26,6 +28,7 @@ export async function listen(api: Api): Promise<Said> {
       node: node_name ?? null,
     })),
     incidentsInMetrics,
+    validatorsNotSigning: validators.counts.not_signing,
     rollout,
   };
 }

@@ -66,6 +66,7 @@ const PLANTED = [
   ['called-healthy', rpc({ height: 100 }), {}, span('blind')],
   ['called-unwell', shownAs({ state: 'down' })],
   ['called-signing', chain({ votes: 'x'.repeat(20) })],
+  ['called-not-signing', said({ validatorsNotSigning: 1 }), {}, span('blind')],
   ['wrong-version', shownAs({ version: 'v1.0.0' })],
   ['passed-a-bad-release', (sample) => rpc({ process: `${Math.floor(sample.at / 40)}` })(sample), BAD],
   ['failed-a-good-release', rollout({ nodes: { rpc: 'failed' } }), {}, span('interrupted', 'rpc', 30)],

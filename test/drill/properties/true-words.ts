@@ -24,6 +24,13 @@ export const trueWords: Property = {
       isSilent && sample.said?.nodes[name]?.signing === 'signing' && 'is shown as signing, and no block has its vote'
     );
   }),
+  'called-not-signing': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: ({ sample: { said, votes }, troubles }) =>
+      said?.validatorsNotSigning && votes.endsWith('.....') && troubles.size === 0
+        ? [['chain', 'the only validator key signs, and a validator is counted as not signing']]
+        : [],
+  }),
   'wrong-version': aboutNodes(({ sample }, name, { release }) => {
     const version = sample.said?.nodes[name]?.version;
     return version && release && version !== release && `runs ${release}, and is shown with ${version}`;
