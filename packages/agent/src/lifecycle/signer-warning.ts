@@ -9,6 +9,8 @@ export function signerWarning(
   const name = parts.runtime.serviceName();
   if (status.state === 'running' && ban?.holderRuns)
     return `${name} runs, and ${ban.holder} was last seen running with the same validator key. Stop one of them now.`;
+  if (status.state === 'running' && ban !== null)
+    return `${name} runs, and ${ban.holder} had the same validator key last and was not seen to stop. Stop this node now, unless you know that ${ban.holder} cannot sign.`;
   if (shouldRun(intent) || status.held) return null;
   if (intent.state === 'duplicate_key' && ban === null)
     return `${intent.detail} is no longer seen with the key, so nobody may be signing. To sign here, run \`hoodcloud-agent start-node ${parts.binaryName}\`.`;

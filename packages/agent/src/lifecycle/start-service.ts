@@ -149,6 +149,12 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
       `${service.parts.runtime.serviceName()} was not started, because ${why}, and two signers get it slashed.${doubt} Stop ${ban.holder} first. If you know that it is stopped, or that this node no longer has the key, add --force`,
     );
   }
+  if (ban !== null) {
+    request.onProgress(
+      0,
+      `Warning: ${ban.holder} has the same validator key. If its service is enabled, it starts when its host boots, so keep that host off the network until you have stopped and disabled it.`,
+    );
+  }
   await service.forgetBan();
   const { asksUntilMs } = await service.stored();
   await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now(), asksUntilMs });

@@ -147,6 +147,23 @@ describe('a person on the host is warned', () => {
     await agent.watch();
     expect(await warningOf(agent)).toContain('nobody may be signing');
   });
+
+  it('of a node that starts while the last one with its key is silent', async () => {
+    const { agent, ban } = await validator();
+    await ban(false);
+    expect(await warningOf(agent)).toMatch(/standby .* was not seen to stop/);
+  });
+
+  it('by a forced start, that the other node returns with its host', async () => {
+    const { agent, stop, ban } = await validator();
+    stop();
+    await ban(false);
+    const said: string[] = [];
+    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+    const onProgress = (_, note) => said.push(note);
+    await startService(agent.service(), { purpose: 'by_hand', force: true, wanted: null, budgets, onProgress });
+    expect(said.join()).toMatch(/^Warning: standby .* when its host boots/);
+  });
 });
 
 describe('a validator that has crashed', () => {
