@@ -1,3 +1,4 @@
+import { isUnaccountedFor, type KeyHolder, signs } from '@hoodcloud/domain/guards/start-ban';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
@@ -159,12 +160,8 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
           nodes: names.join(' and '),
           key: keys > 1 ? `${key} and ${keys - 1} more` : key,
         });
-        const runsTwice = holders.filter(({ state, isReporting }) => state === 'loaded' && isReporting).length > 1;
-        const advice = runsTwice
-          ? 'More than one of them was just seen running with it. Stop all but one now: a key that signs twice is slashed.'
-          : 'Only one of them may run: a key that signs twice is slashed. If you keep the other as a standby, stop it, disable its service and resolve this incident.';
-        // A second signer gets an incident of its own, so that it pages someone who has left the first one open.
-        const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${runsTwice ? ':running' : ''}`;
+        const { advice, suffix } = dangerOf(holders);
+        const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${suffix}`;
         return {
           incident: incidentOf('duplicate_key', ids[0] ?? null, why, advice, dedupeKey),
           ...(hasStandby && { acceptedAfter: new Date(secondLoadedAt) }),
@@ -172,6 +169,30 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
       });
       return incidents.update(findings, now);
     },
+  };
+}
+
+/** Each possible second signer gets an incident of its own, so that it pages someone who has left an earlier one open. */
+function dangerOf(holders: readonly KeyHolder[]): { advice: string; suffix: string } {
+  const [signer, second] = holders.filter(signs);
+  const silent = holders.find(isUnaccountedFor);
+  if (second) {
+    return {
+      advice:
+        'More than one of them was just seen running with it. Stop all but one now: a key that signs twice is slashed.',
+      suffix: ':running',
+    };
+  }
+  if (signer && silent) {
+    return {
+      advice: `${signer.name} runs with it, and ${silent.name} may too: it does not report, and was not seen to stop. Stop ${signer.name} now, unless you know that ${silent.name} cannot sign and will not start when its host boots. A key that signs twice is slashed.`,
+      suffix: `:running:${signer.nodeId}`,
+    };
+  }
+  return {
+    advice:
+      'Only one of them may run: a key that signs twice is slashed. If you keep the other as a standby, stop it, disable its service and resolve this incident.',
+    suffix: '',
   };
 }
 

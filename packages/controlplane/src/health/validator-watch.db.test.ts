@@ -225,6 +225,31 @@ it('a second signer pages again, although the incident for the copied key is sti
   expect(alarm.summary).toContain('More than one of them was just seen running with it');
 });
 
+it('pages each time that a node runs with the key while its other node is silent and was not seen to stop', async () => {
+  const { old, standby, open, withKey } = await failedOver();
+  const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
+  const nameOf = async ({ nodeId }) => (await findNode(fixture.db, nodeId)).name;
+  const silence = ({ nodeId }) =>
+    sql`update node_components set updated_at = updated_at - interval '1 minute',
+               keys_loaded_at = keys_loaded_at - interval '1 minute' where node_id = ${nodeId}`.execute(fixture.db);
+  const [reminder] = await duplicates();
+  await silence(old);
+  expect(await duplicates(), 'it was seen to stop').toMatchObject([{ id: reminder.id }]);
+
+  const seen = new Set([reminder.id]);
+  for (const [silent, running] of [
+    [standby, old],
+    [old, standby],
+  ]) {
+    await silence(silent);
+    await running.report(withKey);
+    const [alarm, ...more] = await duplicates();
+    expect(alarm.summary).toContain(`${await nameOf(running)} runs with it, and ${await nameOf(silent)} may too`);
+    expect([seen.has(alarm.id), more]).toEqual([false, []]);
+    seen.add(alarm.id);
+  }
+});
+
 it("warns against a start of the old validator when its standby's agent goes silent", async () => {
   const { old, standby } = await failedOver();
   const silent = { state: 'down', last_heartbeat_at: new Date(0) };

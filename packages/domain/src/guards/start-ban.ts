@@ -29,13 +29,22 @@ export interface KeyHolder {
   readonly reportedAt?: number;
 }
 
+/** It was just seen running with the key. */
+export function signs({ state, isReporting }: KeyHolder): boolean {
+  return state === 'loaded' && isReporting;
+}
+
+/** It may run or start without anybody seeing that. */
+export function isUnaccountedFor({ state, isReporting }: KeyHolder): boolean {
+  return state !== 'stopped' && !isReporting;
+}
+
 /**
  * Why one of the holders of a key must not be started; null if it may. The key belongs to whoever loaded it last, until
  * that node is stopped on purpose. So a dead host does not block the standby that replaced it, and the standby's own
  * restart does not free the old validator.
  */
 export function startBanOf(own: KeyHolder, holders: readonly KeyHolder[]): StartBan | null {
-  const signs = ({ state, isReporting }: KeyHolder): boolean => state === 'loaded' && isReporting;
   const runs = ({ state, isReporting }: KeyHolder): boolean => state !== 'crashed' && isReporting;
   const rivals = holders.filter(
     (other) =>
