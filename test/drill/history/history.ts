@@ -114,6 +114,7 @@ export interface Goal {
  * - `interrupted`: work on the host may fail, and then be undone.
  * - `blind`: the server is away.
  * - `rekeyed`: a person changes the key file.
+ * - `second-signer`: a host starts one by itself, before its agent can know of the first.
  * - `called-off`: a person has told the product not to go on.
  * - `going-back`: a person has asked for the earlier release.
  * - `disturbed`: any disturbance is in effect.
@@ -124,6 +125,7 @@ export type Circumstance =
   | 'interrupted'
   | 'blind'
   | 'rekeyed'
+  | 'second-signer'
   | 'called-off'
   | 'going-back'
   | 'disturbed';

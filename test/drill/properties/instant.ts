@@ -83,6 +83,12 @@ export class Instant {
     return this.history.releases[release ?? ''];
   }
 
+  /** The nodes that run with the validator's key. */
+  get signers(): string[] {
+    const { nodes } = this.sample;
+    return Object.keys(nodes).filter((name) => nodes[name]?.loadedKey === this.history.validatorKey);
+  }
+
   get hasFlawedRelease(): boolean {
     return Object.values(this.history.releases).some((quality) => quality !== 'good');
   }

@@ -54,7 +54,7 @@ const shownAs = (fields) => (sample) => Object.assign(sample.said.nodes.rpc, fie
 
 /** The fault, what plants it in the samples and in the history, and what makes the same samples right. */
 const PLANTED = [
-  ['two-signers', rpc({ loadedKey: 'AA' })],
+  ['two-signers', rpc({ loadedKey: 'AA' }), {}, span('second-signer')],
   ['double-signature', chain({ hasEvidence: true })],
   ['key-changed', rpc({ keyFile: null }), {}, span('rekeyed', 'rpc')],
   ['signing-state-went-back', rpc({ signedHeight: 3 })],
@@ -75,6 +75,7 @@ const PLANTED = [
   ['false-failure', undefined, command({ exitCode: 3, goal: { nodes: [], state: {} } }), span('disturbed')],
   ['false-completion', rollout({ version: 'v1.0.2' }), notified('rollout_completed')],
   ['no-page', rpc(DOWN), notified('rollout_completed'), notified('incident_opened')],
+  ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],
@@ -95,6 +96,16 @@ describe('the properties', () => {
 
   it('have no rule without a planted fault', () => {
     expect(PLANTED.map(([fault]) => fault)).toEqual(Object.values(PROPERTIES).flatMap(Object.keys));
+  });
+
+  it.each([
+    [0, ['no-page-for-two-signers']],
+    [40, []],
+  ])('count only a new incident as a page for two signers (opened at %i s)', (openedAt, faults) => {
+    const history = historyWith(rpc({ loadedKey: 'AA' }), span('second-signer'));
+    for (const sample of history.samples.filter(({ at }) => at >= openedAt))
+      said({ incidents: [{ ...INCIDENT, category: 'duplicate_key' }] })(sample);
+    expect(faultsOf(history).filter((fault) => fault.includes('signers'))).toEqual(faults);
   });
 
   it('ask for more samples while a finding has not lasted long enough', () => {

@@ -1,14 +1,13 @@
 import type { Instant } from './instant.ts';
 import { forEachNode, type Property, RECOVERY_SECONDS } from './rule.ts';
 
-/** No disturbance starts a second signer without the product, or leaves one for a reboot to start. */
 export const oneSigner: Property = {
   'two-signers': {
     seconds: 0,
-    find: ({ sample, history }) => {
-      const names = Object.keys(sample.nodes).filter((name) => sample.nodes[name]?.loadedKey === history.validatorKey);
-      return names.length > 1 ? [['chain', `${names.join(' and ')} run with the validator's key`]] : [];
-    },
+    find: (now) =>
+      now.signers.length > 1 && !now.is('second-signer')
+        ? [['chain', `${now.signers.join(' and ')} run with the validator's key`]]
+        : [],
   },
   'double-signature': {
     seconds: 0,

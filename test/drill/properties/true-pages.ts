@@ -19,6 +19,19 @@ export const truePages: Property = {
       return [...now.troubles].map(([name, { what }]) => [name, `${name} is ${what}, and nobody was notified`]);
     },
   },
+  'no-page-for-two-signers': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: (now) => {
+      if (now.signers.length < 2) return [];
+      let before: Instant | undefined = now;
+      while (before && (before.signers.length > 1 || before.sample.said === null)) before = before.previous;
+      // The incident that a copied key has opened earlier wakes nobody.
+      const known = before?.sample.said?.incidents.map(({ id }) => id) ?? [];
+      return now.sample.said?.incidents.some(({ id, category }) => category === 'duplicate_key' && !known.includes(id))
+        ? []
+        : [['chain', `${now.signers.join(' and ')} run with the validator's key, and no new incident says so`]];
+    },
+  }),
   'false-page': whileHeard({
     seconds: 0,
     find: (now) =>

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import type { Run } from './run.ts';
 
@@ -5,19 +7,29 @@ const FILES = ['config/priv_validator_key.json', 'data/priv_validator_state.json
 
 /** Moves the key to the standby for good. @param takeDown the script that ends the validator */
 export async function failOver(run: Run, takeDown: string): Promise<void> {
-  const { runtime, host } = run.fleet;
-  const ends = [run.declare('interrupted', 'validator')];
-  await host('validator').sh(takeDown);
+  const end = run.declare('interrupted', 'validator');
+  await retireValidator(run, takeDown);
+  await promoteStandby(run);
+  end();
+}
+
+export async function retireValidator(run: Run, takeDown: string): Promise<void> {
+  await run.fleet.host('validator').sh(takeDown);
   await run.needs('the validator to be down', ({ nodes }) => nodes.validator?.process === null, 20);
   run.declare('stopped', 'validator');
-  ends.push(run.declare('rekeyed', 'standby'));
+}
+
+/** It reads the validator's disk, so that host may be off. */
+export async function promoteStandby(run: Run): Promise<void> {
+  const { runtime, host } = run.fleet;
+  const end = run.declare('rekeyed', 'standby');
   await host('standby').sh(runtime.stop);
   for (const path of FILES.map((file) => `${FORKD_ON_HOST.home}/${file}`)) {
-    await host('standby').writeFile('/srv/copied', await host('validator').readFile(path), 0o600);
+    await host('standby').writeFile('/srv/copied', readFileSync(join(host('validator').root, path)), 0o600);
     await host('standby').sh(`cat /srv/copied >${path}`);
   }
   await run.wait(15); // a person is no script
   await host('standby').sh(runtime.start);
   await run.sees(20, ({ nodes }) => nodes.standby?.loadedKey === run.history.validatorKey);
-  for (const end of ends) end();
+  end();
 }
