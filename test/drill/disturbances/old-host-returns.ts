@@ -12,6 +12,7 @@ export const disturbance: Disturbance = {
     const [old, standby] = [host('validator'), host('standby')];
     const ends = ['validator', 'standby'].map((name) => run.declare('impaired', name));
     await old.kill();
+    await run.wait(30); // until then, an enabled standby with the key is locked
     await promoteStandby(run);
     await run.needs('the standby to be seen signing', ({ said }) => said?.nodes.standby?.signing === 'signing');
     await standby.sh('systemctl stop hoodcloud-agent');
