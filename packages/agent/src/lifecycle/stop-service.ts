@@ -36,6 +36,7 @@ export async function stopService(service: ManagedService, stop: Stop): Promise<
   if (purpose !== 'by_hand' || stop.holds) await runtime.hold();
   const stopping = runtime.stop(signal);
   await (check ? endEachUntil(service, check, stopping) : stopping);
+  if (purpose === 'ban') await runtime.hold(purpose);
   // Again, because the agent may have seen it running in between.
   if (purpose === 'by_hand') await service.set('stopped');
 }

@@ -74,8 +74,11 @@ export interface RuntimeAdapter {
    */
   waitUntilGone(signal: AbortSignal): Promise<void>;
 
-  /** Writes and fsyncs the marker that keeps the service stopped, even across a power loss. Idempotent. */
-  hold(): Promise<void>;
+  /**
+   * Writes and fsyncs the marker that keeps the service stopped, even across a power loss. Idempotent.
+   * @param purpose `ban`: no start of the agent will follow, so a start that the marker blocks must fail with an error
+   */
+  hold(purpose?: 'ban'): Promise<void>;
   /** Removes the marker, just before a deliberate start. Idempotent. */
   release(): Promise<void>;
 

@@ -22,6 +22,9 @@ interface HoldRecord {
 /**
  * Keeps a unit stopped while it is being upgraded. A drop-in adds the condition that a hold file must not exist. While
  * the file exists, the unit does not start at boot, through `Restart=` or through `systemctl start`.
+ *
+ * With a record in the file, systemd skips a start without an error, so that the units that require this one survive
+ * an upgrade. An empty file fails an assertion instead, which `systemctl start` reports.
  */
 export class Hold {
   /** The hold file. */
@@ -39,7 +42,7 @@ export class Hold {
     this.dropIn = join(scope.permanentFolder, `${unit}.d`, DROP_IN);
     const folder = holdDir === undefined ? scope.holdDirInUnits : escaped(holdDir);
     const mark = join(folder, escaped(unit));
-    this.#dropInContent = `# Written by hoodcloud-agent: a unit that is being upgraded stays down.\n[Unit]\nConditionPathExists=!${mark}\n`;
+    this.#dropInContent = `# Written by hoodcloud-agent: a unit stays down while it is upgraded, or while another node signs with its key.\n[Unit]\nConditionFileNotEmpty=!${mark}\nAssertPathExists=!${mark}\n`;
   }
 
   /** Writes the drop-in. Returns whether systemd needs a reload. */
@@ -68,6 +71,11 @@ export class Hold {
     const more = processes.filter((process) => !known.some((other) => isSameProcess(process, other)));
     const record: HoldRecord = { bootId: await bootId(), processes: [...known, ...more] };
     await replaceFile(this.path, `${JSON.stringify(record)}\n`);
+  }
+
+  /** Like `set`, for a unit without processes, and makes its start fail with an error. */
+  async setRefusing(): Promise<void> {
+    await replaceFile(this.path, '');
   }
 
   /** Removes the hold file durably. */

@@ -124,8 +124,8 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     return childrenStay ? [] : (await unitsRunning(installPath)).filter((name) => !listed.includes(name));
   }
 
-  hold(): Promise<void> {
-    return this.#service.hold();
+  hold(purpose?: 'ban'): Promise<void> {
+    return this.#service.hold(purpose);
   }
 
   release(): Promise<void> {

@@ -88,6 +88,23 @@ it('does not depend on ExecStopPost=, which may fail, and waits until it has end
   await adapter.start({ signal: soon(), stableMs: 100 });
 });
 
+it('refuses a start with an error under the hold of a ban, and skips it under that of an upgrade', async () => {
+  const unit = await write({ service: RUNS }, 'banned.service');
+  const adapter = await unit.started();
+  const startByHand = () => shell('systemctl start banned.service 2>&1 && echo "exit 0" || echo "exit $?"');
+  await adapter.hold();
+  await adapter.stop(soon());
+  await adapter.hold('ban');
+  expect(await startByHand()).toMatch(/Assertion failed.*exit 1/s);
+  expect(await adapter.status()).toMatchObject({ state: 'stopped', held: true });
+  await adapter.hold();
+  expect(await startByHand()).toContain('exit 0');
+  expect(await unit.pids()).toEqual([]);
+  await adapter.hold('ban');
+  await adapter.start({ signal: soon(), stableMs: 100 });
+  expect(await unit.pids()).toHaveLength(1);
+});
+
 it('is stopped even when systemctl never gets a reply', async () => {
   const unit = await write({ service: RUNS });
   await unit.started();
