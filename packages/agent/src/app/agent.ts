@@ -246,6 +246,12 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
   });
   const handOver = (command: Command): Promise<void> => selfUpgrade.handle(command, signal);
   const handle = (command: Command): Promise<void> => handler.handle(command);
+  const managed = components.filter(({ binaryName }) => !selfUpgrade.owns(binaryName));
+  const watched = (observeOnly ? [] : managed).map((component) => ({
+    service: serviceOf(environment, component),
+    inTurn: (work: () => Promise<void>) => handler.tidyInTurn(component, work),
+  }));
+  for (const { service, inTurn } of watched) void services.checkBoot(service, inTurn);
   await router.start({
     handle: (command) =>
       selfUpgrade.takes(command)
@@ -258,7 +264,6 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
   await handler.resume(({ binaryName }) => !selfUpgrade.owns(binaryName));
   void gate?.track(handler.idle());
   await selfUpgrade.resume(host.upgradingNodeDir, signal);
-  const managed = components.filter(({ binaryName }) => !selfUpgrade.owns(binaryName));
   const activations = new ActivationWatch({
     orders: stagedCommands,
     components: managed,
@@ -272,8 +277,7 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
   });
   const activated = activations.run(signal);
   for (const recovery of recoveries) void recovery.run(signal);
-  for (const component of observeOnly ? [] : managed)
-    void services.follow(serviceOf(environment, component), (work) => handler.tidyInTurn(component, work), signal);
+  for (const { service, inTurn } of watched) void services.follow(service, inTurn, signal);
   for (const component of components) void expireCheckpoints(environment, component, signal);
   const closeSocket = await serveLocalSocket(config.state_dir, hand, log);
   log.info({ node: credential.nodeName, components: components.map(({ binaryName }) => binaryName) }, 'agent started');

@@ -88,12 +88,12 @@ export class ManagedService {
   }
 
   /** The agent's own service has no keys, and a kubelet restarts a pod whatever the agent decides. */
-  get #canStayDown(): boolean {
+  get canStayDown(): boolean {
     return this.parts.binaryName !== AGENT_BINARY_NAME && this.parts.runtime.runtimeType !== 'kubernetes';
   }
 
   get isValidator(): boolean {
-    return this.#canStayDown && this.parts.rules.read()?.validator === true;
+    return this.canStayDown && this.parts.rules.read()?.validator === true;
   }
 
   get ban(): StartBan | null {
@@ -176,7 +176,7 @@ export class ManagedService {
       state === 'crashed' ||
       (state === 'exited' && shouldRun(intent)) ||
       (hasFailed && state === 'up' && status.restarts > 0);
-    const mayBeFinal = hasEnded && isOwnExit && this.#canStayDown && isOpenToObservation(intent);
+    const mayBeFinal = hasEnded && isOwnExit && this.canStayDown && isOpenToObservation(intent);
     return { state, isEnabled, safetyStop: mayBeFinal ? await safetyStopOf(runtime, status) : undefined };
   }
 }

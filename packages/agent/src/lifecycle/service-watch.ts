@@ -1,6 +1,7 @@
-import type { StartRules } from '@hoodcloud/domain/guards/start-ban';
+import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
 import type { Logger } from 'pino';
 import { oneAtATime, pause, untilTick } from '../host/timers.ts';
+import { checkBootStart } from './boot-start.ts';
 import { followService } from './keep-down.ts';
 import type { ManagedService } from './managed-service.ts';
 import { FIRST_CONTACT_MS } from './start-service.ts';
@@ -10,6 +11,9 @@ const POLL_MS = 2_000;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
 const QUIET_POLLS = 15;
 
+/** Keeps a look apart from the component's attempts. */
+type InTurn = (work: () => Promise<void>) => Promise<void>;
+
 /** Keeps a node's start rules and run intents current while the agent runs. */
 export class ServiceWatch {
   readonly #stateDir: string;
@@ -17,6 +21,7 @@ export class ServiceWatch {
   readonly #heard = new AbortController();
   readonly #startedAtMs = performance.now();
   readonly #inOrder = oneAtATime();
+  #firstBans: readonly StartBan[] | null = null;
 
   constructor(stateDir: string, log: Logger) {
     this.#stateDir = stateDir;
@@ -27,7 +32,10 @@ export class ServiceWatch {
   onRules({ validator, bans, checkedKeys = [] }: StartRules = { validator: false, bans: [] }): void {
     const plain = bans.map(({ binaryName, holder, holderRuns }) => ({ binaryName, holder, holderRuns }));
     this.#inOrder(() => rulesFile(this.#stateDir).write({ validator, bans: plain, checkedKeys })).then(
-      () => this.#heard.abort(),
+      () => {
+        this.#firstBans ??= plain;
+        this.#heard.abort();
+      },
       (err: unknown) => this.#log.error({ err }, 'the start rules could not be stored'),
     );
   }
@@ -39,24 +47,45 @@ export class ServiceWatch {
     return signal.aborted;
   };
 
-  /** Runs until the signal aborts. @param inTurn keeps a look apart from the component's attempts */
-  async follow(
-    service: ManagedService,
-    inTurn: (work: () => Promise<void>) => Promise<void>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Call it before any other work is queued, so that a second signer's stop does not wait for a download. */
+  checkBoot(service: ManagedService, inTurn: InTurn): Promise<void> {
+    return inTurn(async () => {
+      // The intent of an older agent is in records that have yet to be resumed.
+      if (service.parts.intent.read() === null) return;
+      if (!(await this.#settleBoot(service)) && service.isValidator && (await this.firstContact()))
+        await this.#settleBoot(service);
+    }).catch((err: unknown) => this.#couldNotCheck(service, err));
+  }
+
+  /** Runs until the signal aborts. */
+  async follow(service: ManagedService, inTurn: InTurn, signal: AbortSignal): Promise<void> {
+    let isBootSettled = false;
+    const look = async (): Promise<void> => {
+      if (signal.aborted) return;
+      isBootSettled ||= await this.#settleBoot(service);
+      await followService(service);
+    };
     for (let polls = 0; !signal.aborted; polls++) {
       try {
-        const isQuiet = service.ban === null && service.parts.intent.read()?.state === 'run';
-        if (!isQuiet || polls % QUIET_POLLS === 0)
-          await inTurn(async () => (signal.aborted ? undefined : followService(service)));
+        const isQuiet = isBootSettled && service.ban === null && service.parts.intent.read()?.state === 'run';
+        if (!isQuiet || polls % QUIET_POLLS === 0) await inTurn(look);
       } catch (err) {
-        this.#log.debug(
-          { err, component: service.parts.binaryName },
-          'could not check whether the node is meant to run',
-        );
+        this.#couldNotCheck(service, err);
       }
       await pause(untilTick(POLL_MS), signal, { ref: false });
     }
+  }
+
+  async #settleBoot(service: ManagedService): Promise<boolean> {
+    const verdict = await checkBootStart(service, this.#firstBans);
+    if (verdict === 'stop') {
+      const fields = { component: service.parts.binaryName, holder: (await service.stored()).detail };
+      this.#log.warn(fields, 'stopped a node that started at boot, because another node has loaded its validator key');
+    }
+    return verdict !== 'wait';
+  }
+
+  #couldNotCheck({ parts }: ManagedService, err: unknown): void {
+    this.#log.debug({ err, component: parts.binaryName }, 'could not check whether the node is meant to run');
   }
 }

@@ -10,10 +10,10 @@ export function signerWarning(
   if (status.state === 'running' && ban?.holderRuns)
     return `${name} runs, and ${ban.holder} was last seen running with the same validator key. Stop one of them now.`;
   if (status.state === 'running' && ban !== null)
-    return `${name} runs, and ${ban.holder} had the same validator key last and was not seen to stop. Stop this node now, unless you know that ${ban.holder} cannot sign.`;
+    return `${name} runs, and ${ban.holder} had the same validator key last and was not seen to stop. Make sure now that ${ban.holder} cannot sign, and stop this node if you cannot.`;
   if (shouldRun(intent) || status.held) return null;
   if (intent.state === 'duplicate_key' && ban === null)
-    return `${intent.detail} is no longer seen with the key, so nobody may be signing. To sign here, run \`hoodcloud-agent start-node ${parts.binaryName}\`.`;
+    return `${intent.detail} is no longer seen with the key, so nobody may be signing. If it is stopped and you want to sign here, run \`hoodcloud-agent start-node ${parts.binaryName}\`.`;
   if (intent.state === 'stopped' && isValidator && status.autostart === 'enabled')
     return `${name} is still enabled, so a reboot may start it. Disable it before another node gets its validator key.`;
   return null;

@@ -3,6 +3,7 @@ import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
+import { bootId } from '../host/process-table.ts';
 import { isGone, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
 import { unlessForeignKey } from './foreign-key.ts';
@@ -152,12 +153,17 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
   if (ban !== null) {
     request.onProgress(
       0,
-      `Warning: ${ban.holder} has the same validator key. If its service is enabled, it starts when its host boots, so keep that host off the network until you have stopped and disabled it.`,
+      `Warning: ${ban.holder} has the same validator key. If its service is enabled, it starts when its host boots, and may sign before its agent stops it. Keep that host off the network until you have stopped and disabled it.`,
     );
   }
   await service.forgetBan();
   const { asksUntilMs } = await service.stored();
-  await service.parts.intent.write({ state: 'restart', sinceMs: service.parts.now(), asksUntilMs });
+  await service.parts.intent.write({
+    state: 'restart',
+    sinceMs: service.parts.now(),
+    asksUntilMs,
+    bootId: await bootId(),
+  });
 }
 
 function doubtAbout({ holderRuns }: StartBan, { parts }: ManagedService): string {

@@ -16,6 +16,8 @@ export interface RunIntent {
   readonly isFenced?: boolean | undefined;
   /** A person is starting it, which the control plane is asked about. It has an end in case that command is killed. */
   readonly asksUntilMs?: number | undefined;
+  /** The last boot of the host whose start of the service has been checked. */
+  readonly bootId?: string | undefined;
 }
 
 /** What the service manager shows. */

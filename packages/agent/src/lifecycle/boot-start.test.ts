@@ -1,0 +1,158 @@
+import { readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pino } from 'pino';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { bootId } from '../host/process-table.ts';
+import { oneAtATime } from '../host/timers.ts';
+import { validator } from '../testing/upgrade/validator-scene.ts';
+import { ServiceWatch } from './service-watch.ts';
+import { startService } from './start-service.ts';
+
+const THIS_BOOT = await bootId();
+const NO_BAN = { validator: true, bans: [] };
+const banBy = (holderRuns) => ({ validator: true, bans: [{ binaryName: 'node', holder: 'standby', holderRuns }] });
+
+/** A validator that its host has started at boot, before the agent. */
+async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
+  const scene = await validator();
+  const { agent, host } = scene;
+  const service = agent.service();
+  const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
+  host.shows = { ...host.shows, mainPidStartedAt: (uptimeMs - runsForMs) / 10, ...shows };
+  await service.parts.intent.write({ state: 'run', sinceMs: 0, wasEnabled: true, bootId: 'earlier', ...intent });
+  const end = new AbortController();
+  onTestFinished(() => end.abort());
+  const watch = new ServiceWatch(agent.stateDir, pino({ level: 'silent' }));
+  const inTurn = oneAtATime();
+  return {
+    ...scene,
+    service,
+    hear: (rules) => watch.onRules(rules),
+    /** Resolves when the component's queue is free for other work. */
+    startAgent: () => watch.checkBoot(service, inTurn),
+    follow: () => void watch.follow(service, inTurn, end.signal),
+  };
+}
+
+describe('a validator that its host has started at boot', () => {
+  it.each([true, false])('is stopped if a standby has taken over (which is known to run: %s)', async (holderRuns) => {
+    const { host, service, hear, startAgent } = await booted();
+    const started = startAgent();
+    hear(banBy(holderRuns));
+    await started;
+    expect([host.process, host.held]).toEqual([null, holderRuns]);
+    expect(await service.stored()).toMatchObject({ state: 'duplicate_key', detail: 'standby' });
+  });
+
+  it('is stopped although the ban ends when the control plane sees it with the key', async () => {
+    const { host, hear, startAgent } = await booted();
+    hear(banBy(false));
+    hear(NO_BAN);
+    await sleep(200);
+    await startAgent();
+    expect(host.process).toBeNull();
+  });
+
+  it('is stopped without the control plane if it has a ban on its disk', async () => {
+    const { host, ban, startAgent } = await booted({ intent: { state: 'stopped' } });
+    await ban(false);
+    await startAgent();
+    expect(host.process).toBeNull();
+  });
+
+  it('is stopped after a second boot too', async () => {
+    const { host, startAgent } = await booted({ intent: { state: 'duplicate_key', detail: 'standby' } });
+    await startAgent();
+    expect(host.process).toBeNull();
+  });
+
+  it('is stopped once its runtime answers', async () => {
+    const { host, service, hear, startAgent, follow } = await booted();
+    vi.spyOn(service.parts.runtime, 'status').mockRejectedValueOnce(new Error('Docker is not up yet'));
+    hear(banBy(false));
+    await startAgent();
+    expect(host.process).not.toBeNull();
+    follow();
+    await vi.waitFor(() => expect(host.process).toBeNull(), 10_000);
+  });
+
+  it('is stopped when the control plane answers late, also as a node of another type', async () => {
+    const { host, service, hear, startAgent, follow } = await booted();
+    await service.parts.rules.write({ validator: false, bans: [] });
+    await startAgent();
+    follow();
+    await sleep(200);
+    hear(banBy(false));
+    await vi.waitFor(() => expect(host.process).toBeNull(), 10_000);
+  });
+
+  it('is stopped with its other units', async () => {
+    const { host, hear, startAgent } = await booted({ shows: { companions: [{ unit: 'vc', wantedRunning: true }] } });
+    hear(banBy(true));
+    await startAgent();
+    expect([host.process, host.held]).toEqual([null, false]);
+  });
+
+  it('keeps running if the old host returns after the first answer', async () => {
+    const { host, service, hear, startAgent } = await booted();
+    hear(NO_BAN);
+    await startAgent();
+    hear(banBy(true));
+    await vi.waitFor(() => expect(service.ban).not.toBeNull());
+    await startAgent();
+    expect(host.process).not.toBeNull();
+  });
+});
+
+it("a node's first reboot after it has joined is checked", async () => {
+  const { agent, service, follow, startAgent } = await booted();
+  await rm(join(agent.stateDir, 'run-intent'), { recursive: true });
+  await startAgent();
+  follow();
+  await vi.waitFor(async () => expect((await service.stored()).bootId).toBe(THIS_BOOT), 10_000);
+});
+
+describe('a banned node keeps running if', () => {
+  it.each([
+    ['only its agent has restarted', { intent: { bootId: THIS_BOOT } }],
+    ['its agent has not seen an earlier boot', { intent: { bootId: undefined } }],
+    ['its unit is disabled, so that somebody has started it', { shows: { autostart: 'disabled' } }],
+    ['it has been running for long', { runsForMs: 3_600_000 }],
+    ['its validator client has not started', { shows: { companions: [{ unit: 'vc', wantedRunning: false }] } }],
+  ])('%s', async (_, how) => {
+    const { host, hear, startAgent } = await booted(how);
+    hear(banBy(false));
+    await startAgent();
+    expect(host.process).not.toBeNull();
+  });
+
+  it('a person has started it with --force before the agent was up', async () => {
+    const { host, service, stop, hear, startAgent } = await booted();
+    stop();
+    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+    await startService(service, { purpose: 'by_hand', force: true, wanted: null, budgets, onProgress: vi.fn() });
+    hear(banBy(false));
+    await startAgent();
+    expect(host.process).not.toBeNull();
+  });
+
+  it('it was down after the boot, and a person has started it since', async () => {
+    const { host, stop, hear, startAgent } = await booted();
+    stop();
+    await startAgent();
+    Object.assign(host, { wanted: true }).spawn();
+    hear(banBy(false));
+    await startAgent();
+    expect(host.process).not.toBeNull();
+  });
+
+  it('it is a pod, and its agent has moved to another machine', async () => {
+    const { host, service, hear, startAgent } = await booted();
+    Object.assign(service.parts.runtime, { runtimeType: 'kubernetes' });
+    hear(banBy(true));
+    await startAgent();
+    expect(host.process).not.toBeNull();
+  });
+});

@@ -1,0 +1,45 @@
+import { bootVerdict } from '@hoodcloud/domain/guards/start-at-boot';
+import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
+import { ageMs, bootId } from '../host/process-table.ts';
+import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
+import { keepDown } from './keep-down.ts';
+import type { ManagedService } from './managed-service.ts';
+
+/**
+ * Stops a service that its host has started at boot although another node has taken over its key. It decides once for
+ * each boot.
+ * @param firstBans those of the control plane's first answer, or null before that. Later answers do not do, because the
+ *   node may have loaded the key by then and count as its owner.
+ * @returns `wait` if it must be called again
+ */
+export async function checkBootStart(
+  service: ManagedService,
+  firstBans: readonly StartBan[] | null,
+): Promise<ReturnType<typeof bootVerdict>> {
+  const { binaryName, runtime, intent } = service.parts;
+  const [stored, boot] = [await service.stored(), await bootId()];
+  if (!service.canStayDown || stored.bootId === boot) return 'leave';
+  const ban = firstBans?.find((one) => one.binaryName === binaryName) ?? service.ban;
+  const holder = ban?.holder ?? (stored.state === 'duplicate_key' ? stored.detail : undefined);
+  const status = await runtime.status();
+  const { mainPid: pid, mainPidStartedAt: startedAt } = status;
+  const verdict = bootVerdict({
+    isStartedByHost: stored.bootId !== undefined && isStartedByHost(status),
+    runsForMs: pid === null || startedAt === null ? 0 : await ageMs({ pid, startedAt }),
+    isBanned: holder !== undefined,
+    hasHeard: firstBans !== null,
+  });
+  if (verdict === 'stop') {
+    await service.set('duplicate_key', holder);
+    await keepDown(service);
+  }
+  if (verdict !== 'wait') await intent.write({ ...(await service.stored()), bootId: boot });
+  return verdict;
+}
+
+/** If one of several units stays down, it is probably the one that signs. */
+function isStartedByHost(status: RuntimeStatus): boolean {
+  return [status, ...(status.companions ?? [])].every(
+    (unit) => isMeantToRun(unit) && !unit.held && unit.autostart !== 'disabled',
+  );
+}
