@@ -22,6 +22,8 @@ import {
 
 const { home } = FORKD_ON_HOST;
 const TOGETHER = ['--strategy', 'rolling', '--batch-size', '2'];
+/** A rolling upgrade would give a stopped node a batch of its own. */
+const AT_ONCE = ['--strategy', 'all_at_once'];
 const FAULT_FILE = '/var/lib/fault-reached';
 
 /** A node writes to its databases as soon as it starts. */
@@ -72,7 +74,7 @@ export class Failover {
   async failPatch(build: SdkRelease, version: string): Promise<void> {
     const before = await this.#installed();
     const edit = { path: `${home}/config/config.toml`, set: { 'p2p.laddr': 'tcp://0.0.0.0:99999' } };
-    const patch = await rollOut(this.#pair, build, version, { config_edits: [edit] }, ...TOGETHER);
+    const patch = await rollOut(this.#pair, build, version, { config_edits: [edit] }, ...AT_ONCE);
     const { rowOf } = await untilRollout(this.#pair, patch, 'to stop', ({ status }) => status !== 'running');
     expect(rowOf(this.#standby)).toMatchObject({ upgrade_phase: 'ROLLED_BACK' });
     await this.#expectOneSigner();
@@ -89,7 +91,7 @@ export class Failover {
       );
       await host.sh(`rm -f ${FAULT_FILE}; systemctl restart ${AGENT_ON_HOST.unit}`);
     }
-    const patch = await rollOut(this.#pair, build, version, {}, ...TOGETHER);
+    const patch = await rollOut(this.#pair, build, version, {}, ...AT_ONCE);
     await Promise.all(
       nodes.map(async ({ host }) => {
         await until(`${host.name} to have installed ${version}`, () => host.readFile(FAULT_FILE));

@@ -178,11 +178,14 @@ describe('with nodes that are down', () => {
     );
   });
 
-  test('those that stay down come last', () => {
+  test('those that stay down come last, whatever their type, and in batches of their own', () => {
     fc.assert(
-      fc.property(anyFleet, (input) => {
-        const order = batchesOf({ ...input, strategy: 'rolling' }).flat();
-        const staysDown = order.map((id) => ['standby', 'stopped'].includes(input.facts.get(id)?.downAs ?? ''));
+      fc.property(anyFleet, fc.constantFrom(undefined, null), (input, nodeTypes) => {
+        const staysDown = batchesOf({ ...input, strategy: 'rolling', nodeTypes }).flatMap((ids) => {
+          const kinds = new Set(ids.map((id) => ['standby', 'stopped'].includes(input.facts.get(id)?.downAs ?? '')));
+          expect(kinds.size).toBe(1);
+          return [...kinds];
+        });
         expect(staysDown).toEqual(staysDown.toSorted());
       }),
       { seed: 1 },

@@ -76,7 +76,7 @@ export function plannedBatches(input: BatchPlanInput): PlannedBatch[] {
   if (!inOneBatch && !order?.ramp) requireSize('batch_size', batchSize);
   if (hasCanaries) requireSize('canary_size', canarySize);
   const sorted = [...new Set(nodes)].sort();
-  const ofTypes = byNodeType(input, stoppedLast(input, shuffled ? seededShuffle(sorted, seed) : sorted));
+  const ofTypes = stoppedLast(input, byNodeType(input, shuffled ? seededShuffle(sorted, seed) : sorted));
   const left = new Set(ofTypes.flat());
   if (inOneBatch) return batched([{ source: { kind: 'rest' }, nodeIds: [...left] }]);
   const canaries = hasCanaries ? take(left, canariesOf(input, ofTypes)) : [];
@@ -101,9 +101,10 @@ function batched(batches: readonly PlannedBatch[]): PlannedBatch[] {
 }
 
 /** A standby cannot test a release, and keeps the one that is known to work until the others have. */
-function stoppedLast({ facts }: BatchPlanInput, ids: readonly string[]): string[] {
+function stoppedLast({ facts }: BatchPlanInput, ofTypes: readonly (readonly string[])[]): (readonly string[])[] {
   const isStopped = (id: string): boolean => isDownOnPurpose(facts?.get(id)?.downAs);
-  return [...ids.filter((id) => !isStopped(id)), ...ids.filter(isStopped)];
+  const running = ofTypes.map((ids) => ids.filter((id) => !isStopped(id)));
+  return [...running, ...ofTypes.map((ids) => ids.filter(isStopped))].filter((ids) => ids.length > 0);
 }
 
 /** The nodes of each type, in the order of the types. A node that signs goes with the validators. */

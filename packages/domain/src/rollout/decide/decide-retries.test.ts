@@ -86,6 +86,16 @@ describe('the end of a rollout that skipped nodes', () => {
     expect(messageOf(allNodesEnded([...done, standby]))).toMatch(/Left stopped, without a health check: standby\.$/);
   });
 
+  it.each([
+    ['completed', 'all_nodes_ended'],
+    ['canceled', 'canceled_by_operator'],
+  ])('warns of a stopped node that keeps a release which has failed, when it is %s', (status, statusReason) => {
+    const nodes = [ended('rpc', 'rolled_back'), { ...ended('standby', 'succeeded'), statusReason: 'left_stopped' }];
+    const controls = status === 'canceled' ? [aControl('cancel', NOW)] : [];
+    const { reason } = decideNext(aSnapshot({ rollout: { status, statusReason }, nodes, controls }), NOW);
+    expect(messageOf(reason)).toMatch(/standby\. The upgrade has failed on other nodes, so roll it back before/);
+  });
+
   it('stays short for a large fleet', () => {
     const rows = Array.from({ length: 5_000 }, (_, index) => skipped(`n${index}`, 'agent_offline'));
     expect(messageOf(allNodesEnded(rows))).toMatch(/5000 offline \(n0, .*, n9, 4990 more\)\.$/);

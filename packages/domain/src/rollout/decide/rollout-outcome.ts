@@ -60,6 +60,14 @@ function detail(sentences: readonly string[]): Reason['params'] {
   return sentences.length === 0 ? {} : { detail: sentences.join(' ') };
 }
 
+/** Such a node counts as succeeded, although it has never run the release that its next start will. */
+function leftStopped(rows: Rows): string[] {
+  const stopped = rows.filter((row) => row.status === 'succeeded' && row.statusReason === 'left_stopped');
+  const warning = 'The upgrade has failed on other nodes, so roll it back before you rely on a stopped one.';
+  const isInDoubt = stopped.length > 0 && rows.some(isFailure);
+  return [...listed('Left stopped, without a health check', stopped), ...(isInDoubt ? [warning] : [])];
+}
+
 /** How many skipped nodes still need the upgrade, why they were skipped, and which nodes are down. */
 function notUpgraded(rows: Rows): Reason['params'] {
   const left = rows.filter((row) => row.status === 'skipped' && needsUpgrade(row.statusReason));
@@ -68,10 +76,7 @@ function notUpgraded(rows: Rows): Reason['params'] {
       'Down since before a fork, and left on the binary that syncs to it',
       rows.filter((row) => BEFORE_FORK.some((code) => code === row.statusReason)),
     ),
-    ...listed(
-      'Left stopped, without a health check',
-      rows.filter((row) => row.status === 'succeeded' && row.statusReason === 'left_stopped'),
-    ),
+    ...leftStopped(rows),
   ];
   if (left.length === 0) return detail(waiting);
   const labelOf = ({ statusReason }: RolloutNodeFacts) => SKIP_LABELS[statusReason ?? ''] ?? 'not started';
@@ -103,11 +108,11 @@ export function noEligibleTargets(rows: Rows): Reason {
   return reason('no_eligible_targets', { ...left, ...detail([...since, ...(left.detail ? [`${left.detail}`] : [])]) });
 }
 
-/** Adds to the reason of a cancel the nodes whose attempt it did not wait for. */
+/** Adds to the reason of a cancel the nodes whose attempt it did not wait for, and those that were never checked. */
 export function withUnknownOutcomes({ code, params }: Reason, rows: Rows): Reason {
   return reason(code, {
     ...params,
-    ...detail(listed('Outcome unknown, agent unreachable', rows.filter(hasUnknownOutcome))),
+    ...detail([...listed('Outcome unknown, agent unreachable', rows.filter(hasUnknownOutcome)), ...leftStopped(rows)]),
   });
 }
 
