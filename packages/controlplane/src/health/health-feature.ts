@@ -2,13 +2,14 @@ import type { Feature, Services } from '../feature/feature.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealthSource } from './chain-health.ts';
 import { componentIncidents } from './component-incidents.ts';
+import { duplicateKeys } from './duplicate-keys.ts';
 import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 import { heightDisagreements } from './height-disagreements.ts';
 import { missedTurns } from './missed-turns.ts';
 import { restartChecks } from './restart-checks.ts';
 import { catchUpWatch, upgradeWatch } from './upgrade-watch.ts';
-import { duplicateKeys, validatorIncidents } from './validator-incidents.ts';
+import { validatorIncidents } from './validator-incidents.ts';
 
 /** Derives node states and health check results from heartbeats. */
 export function healthFeature(services: Services, chainHealth: ChainHealthSource): Feature {

@@ -1,4 +1,3 @@
-import { isUnaccountedFor, type KeyHolder, signs } from '@hoodcloud/domain/guards/start-ban';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
@@ -9,12 +8,12 @@ import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, wasAccepted } from '../incidents/lasting-incidents.ts';
 import type { NewIncident } from '../incidents/open-incident.ts';
-import { DOWN_AS, IS_COVERED } from '../nodes/down-as.ts';
-import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
+import { IS_COVERED, IS_REPLACED } from '../nodes/down-as.ts';
+import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
 import { IS_IN_CHECK, loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 
-const ACTOR = 'system:validator-watch';
+export const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
 const NOT_SIGNING_MS = 15_000;
 const UNKNOWN_MS = 120_000;
@@ -73,7 +72,7 @@ const IS_STOPPED_IN_CHECK = sql`exists (
 
 /** A node that a standby has replaced is left out, because the standby reports on the same key. */
 async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
-  const online = sql`last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}`;
+  const online = onlineAt(now);
   const inDoubt = sql`(signing ->> 'status' in ('not_signing', 'jailed', 'slashed')
     or signing ->> 'standing' = 'active' and (signing ->> 'status' = 'unknown' or not ${online}))`;
   const { rows } = await sql<Suspect>`
@@ -82,8 +81,8 @@ async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
       from nodes n
      where signing is not null and state not in ('terminating', 'terminated', 'failed')
        and (${inDoubt} or signing ->> 'keyLoss' is not null)
-       and (signing ->> 'signedAs' is null
-            or (${DOWN_AS}) is distinct from 'standby' and not (${IS_STOPPED_IN_CHECK} and ${IS_COVERED}))`.execute(db);
+       and not ${IS_REPLACED}
+       and (signing ->> 'signedAs' is null or not (${IS_STOPPED_IN_CHECK} and ${IS_COVERED}))`.execute(db);
   return rows;
 }
 
@@ -144,59 +143,7 @@ function findingOf(
   };
 }
 
-/** Opens an incident for nodes of one chain that hold the same validator key. Nodes that share a remote signer hold none. */
-export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
-  const incidents = new LastingIncidents(db, ACTOR, ['duplicate_key']);
-  return {
-    name: 'duplicate-keys',
-    intervalMs: 10_000,
-    run: async (now) => {
-      const findings = (await loadSharedKeys(db)).map(({ holders, key, count: keys }): Finding => {
-        const ids = [...new Set(holders.map(({ nodeId }) => nodeId))];
-        const names = [...new Set(holders.map(({ name }) => name))].sort();
-        const [, secondLoadedAt = 0] = holders.map(({ loadedAt }) => loadedAt).sort((a, b) => b - a);
-        const hasStandby = holders.filter(({ state }) => state !== 'stopped').length < 2;
-        const why = reason('duplicate_key', {
-          nodes: names.join(' and '),
-          key: keys > 1 ? `${key} and ${keys - 1} more` : key,
-        });
-        const { advice, suffix } = dangerOf(holders);
-        const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${suffix}`;
-        return {
-          incident: incidentOf('duplicate_key', ids[0] ?? null, why, advice, dedupeKey),
-          ...(hasStandby && { acceptedAfter: new Date(secondLoadedAt) }),
-        };
-      });
-      return incidents.update(findings, now);
-    },
-  };
-}
-
-/** Each possible second signer gets an incident of its own, so that it pages someone who has left an earlier one open. */
-function dangerOf(holders: readonly KeyHolder[]): { advice: string; suffix: string } {
-  const [signer, second] = holders.filter(signs);
-  const silent = holders.find(isUnaccountedFor);
-  if (second) {
-    return {
-      advice:
-        'More than one of them was just seen running with it. Stop all but one now: a key that signs twice is slashed.',
-      suffix: ':running',
-    };
-  }
-  if (signer && silent) {
-    return {
-      advice: `${signer.name} runs with it, and ${silent.name} may too: it does not report, and was not seen to stop. Stop ${signer.name} now, unless you know that ${silent.name} cannot sign and will not start when its host boots. A key that signs twice is slashed.`,
-      suffix: `:running:${signer.nodeId}`,
-    };
-  }
-  return {
-    advice:
-      'Only one of them may run: a key that signs twice is slashed. If you keep the other as a standby, stop it, disable its service and resolve this incident.',
-    suffix: '',
-  };
-}
-
-function incidentOf(
+export function incidentOf(
   category: NewIncident['category'],
   nodeId: string | null,
   why: Reason,

@@ -1,25 +1,13 @@
 import { randomUUID } from 'node:crypto';
-import { create } from '@bufbuild/protobuf';
-import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/agent-v1';
 import { NO_PROBE } from '@hoodcloud/domain/health/probe-value';
 import { judgeSync } from '@hoodcloud/domain/node/rotation';
-import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { findNode } from '../nodes/node-read-model.ts';
 import { acceptKeyLoss } from '../nodes/node-readings.ts';
 import { loadSyncFacts } from '../nodes/node-rotations.ts';
-import { listNodeUpgrades } from '../nodes/node-upgrades.ts';
-import { loadHealthHolds } from '../rollouts/snapshot/load-health-holds.ts';
-import { chainHealth, HealthFixture, NEW } from '../testing/health/health-fixture.ts';
-import { ChainEvaluators } from './chain-evaluators.ts';
-import { componentIncidents } from './component-incidents.ts';
-import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
-import { storeHeartbeats } from './heartbeat-ingest.ts';
-import { missedTurns } from './missed-turns.ts';
-import { recordBaselines } from './record-baselines.ts';
-import { upgradeWatch } from './upgrade-watch.ts';
-import { duplicateKeys, validatorIncidents } from './validator-incidents.ts';
+import { HealthFixture } from '../testing/health/health-fixture.ts';
+import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
 
 let fixture: HealthFixture;
 beforeAll(async () => {
@@ -27,62 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture.dispose());
 
-const NOW = sql`clock_timestamp()`;
-const signs = (turns, more = {}) => ({
-  signing: {
-    unit: 'block',
-    keys: { identity: 'AA', count: 1 },
-    standing: 'active',
-    turns,
-    lastTurn: BigInt(turns.length),
-    currentTurn: BigInt(turns.length + 2),
-    ...more,
-  },
-});
-const metricsOf = (values = {}) =>
-  Object.entries({ height: 5, catching_up: 0, ...values }).map(([name, value]) => ({ name, value }));
-
-async function aNode({ chain = randomUUID(), health = {} } = {}) {
-  const { db, services } = fixture;
-  const evaluators = new ChainEvaluators(async () => chainHealth(health), services.log);
-  const node = await fixture.node({ state: 'healthy', node_type: 'full', chain_profile_id: chain });
-  const evaluator = heartbeatEvaluator(services, evaluators);
-  const usual = {
-    binaryName: 'cometbft',
-    runtimeType: RuntimeType.SYSTEMD,
-    active: true,
-    mainPid: 7,
-    runningChecksum: NEW,
-    installedChecksum: NEW,
-    metrics: metricsOf(),
-  };
-  return {
-    ...node,
-    /** Sends the heartbeat twice, because one changes no state. */
-    async report(...reports) {
-      const components = reports.map((one) => create(ComponentReportSchema, { ...usual, ...one }));
-      for (const _ of [1, 2]) {
-        await storeHeartbeats(db, evaluators, [{ ...node, clockSkewMs: 0, components }]);
-        await evaluator.run(new Date());
-      }
-      return findNode(db, node.nodeId);
-    },
-    /** Its open incidents after its present state has lasted for so many seconds. */
-    async incidents(seconds = 20) {
-      for (const loop of [validatorIncidents, duplicateKeys, componentIncidents].map((make) => make(services))) {
-        for (const ago of [seconds, 0]) await loop.run(new Date(Date.now() - ago * 1000));
-      }
-      return db
-        .selectFrom('incidents')
-        .selectAll()
-        .where('node_id', '=', node.nodeId)
-        .where('status', '=', 'open')
-        .execute();
-    },
-    set: (values) => db.updateTable('nodes').set(values).where('id', '=', node.nodeId).execute(),
-    watch: (inMs = 0) => upgradeWatch(services, evaluators).run(new Date(Date.now() + inMs)),
-  };
-}
+const aNode = (options) => reportingNode(fixture, options);
 
 it('a validator that stops signing is degraded and has a critical incident until it signs again', async () => {
   const node = await aNode();
@@ -184,95 +117,6 @@ it.each([
   expect(await open()).toEqual([]);
 });
 
-async function failedOver() {
-  const chain = randomUUID();
-  const [old, standby] = [await aNode({ chain }), await aNode({ chain })];
-  const open = async () => [...(await old.incidents()), ...(await standby.incidents())];
-  const withKey = signs('SS', { localKeys: { ids: ['AA'] } });
-  await old.report(withKey);
-  await old.report({ active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) });
-  await standby.report(withKey);
-  return { old, standby, open, withKey };
-}
-
-const STOPPED = { active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) };
-const isPaged = async (node) => (await node.incidents()).some(({ category }) => category === 'validator_not_signing');
-
-it('an old validator that is stuck in an upgrade does not hide that its standby has stopped', async () => {
-  const { old, standby } = await failedOver();
-  await old.set({ state: 'maintenance', maintenance_owner: randomUUID() });
-  await standby.report(STOPPED);
-  expect(await isPaged(standby)).toBe(true);
-});
-
-it('a validator that is stopped in its health check has an incident, unless a standby has taken over', async () => {
-  const { old, standby, withKey } = await failedOver();
-  await standby.set({ state: 'maintenance', maintenance_owner: randomUUID() });
-  await standby.report(STOPPED);
-  expect([await isPaged(old), await isPaged(standby)], 'at the swap').toEqual([false, false]);
-  await fixture.validation(standby.nodeId);
-  expect(await isPaged(standby)).toBe(true);
-  await old.report(withKey);
-  expect([await isPaged(old), await isPaged(standby)]).toEqual([false, false]);
-});
-
-it('a second signer pages again, although the incident for the copied key is still open', async () => {
-  const { old, open, withKey } = await failedOver();
-  const [reminder] = await open();
-  await old.report(withKey);
-  const [alarm] = await open();
-  expect(alarm.id).not.toBe(reminder.id);
-  expect(alarm.summary).toContain('More than one of them was just seen running with it');
-});
-
-it('pages each time that a node runs with the key while its other node is silent and was not seen to stop', async () => {
-  const { old, standby, open, withKey } = await failedOver();
-  const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
-  const nameOf = async ({ nodeId }) => (await findNode(fixture.db, nodeId)).name;
-  const silence = ({ nodeId }) =>
-    sql`update node_components set updated_at = updated_at - interval '1 minute',
-               keys_loaded_at = keys_loaded_at - interval '1 minute' where node_id = ${nodeId}`.execute(fixture.db);
-  const [reminder] = await duplicates();
-  await silence(old);
-  expect(await duplicates(), 'it was seen to stop').toMatchObject([{ id: reminder.id }]);
-
-  const seen = new Set([reminder.id]);
-  for (const [silent, running] of [
-    [standby, old],
-    [old, standby],
-  ]) {
-    await silence(silent);
-    await running.report(withKey);
-    const [alarm, ...more] = await duplicates();
-    expect(alarm.summary).toContain(`${await nameOf(running)} runs with it, and ${await nameOf(silent)} may too`);
-    expect([seen.has(alarm.id), more]).toEqual([false, []]);
-    seen.add(alarm.id);
-  }
-});
-
-it("warns against a start of the old validator when its standby's agent goes silent", async () => {
-  const { old, standby } = await failedOver();
-  const silent = { state: 'down', last_heartbeat_at: new Date(0) };
-  const { name } = await fixture.db
-    .updateTable('nodes')
-    .set(silent)
-    .where('id', '=', standby.nodeId)
-    .returning('name')
-    .executeTakeFirstOrThrow();
-  const page = (await old.incidents()).find(({ category }) => category === 'validator_not_signing');
-  expect(page.summary).toContain(`${name} has taken over its key and may still be signing`);
-});
-
-it('after a failover only the copied key is an incident, which can be accepted while the old node is stopped', async () => {
-  const { old, standby, open, withKey } = await failedOver();
-  const found = await open();
-  expect(found.map(({ category }) => category)).toEqual(['duplicate_key']);
-  await resolveIncident(fixture.db, { id: found[0].id, actor: 'key:ann' });
-  expect(await open()).toEqual([]);
-  for (const node of [old, standby]) await node.report(withKey);
-  expect(await open()).toMatchObject([{ category: 'duplicate_key' }]);
-});
-
 it("a profile's expression defines signing for other chains", async () => {
   const node = await aNode({ health: { signing_expression: 'metrics.votes > 0' } });
   const status = async (votes) => (await node.report({ metrics: metricsOf({ votes }) })).signing?.status;
@@ -331,100 +175,4 @@ it('a halt keeps no node out of its pool, but a node that hangs while another ad
   expect((await verdictOn(hangs)).behind).toBe(false);
   await other.report({ metrics: metricsOf({ height: 6 }) });
   expect(await verdictOn(hangs)).toEqual({ reason: 'not answering', behind: true });
-});
-
-async function passedCheck(node) {
-  await node.report({});
-  const id = await fixture.validation(node.nodeId);
-  const baseline = JSON.stringify({ healthy: true, synced: true, othersDown: [] });
-  const passed = { status: 'passed', baseline, ended_at: NOW, watch_until: new Date(Date.now() + 600_000) };
-  await fixture.db.updateTable('health_validations').set(passed).where('id', '=', id).execute();
-  return fixture.validationRow(id);
-}
-
-it('a crash after the check opens an incident that names the rollout and offers its rollback', async () => {
-  const node = await aNode();
-  const { rollout_id } = await passedCheck(node);
-  await node.report({ restarts: 1 });
-  await node.watch();
-  expect(await node.incidents()).toMatchObject([
-    {
-      category: 'upgrade_regressed',
-      rollout_id,
-      summary: expect.stringContaining(`hoodctl rollout rollback ${rollout_id}`),
-    },
-  ]);
-  expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toMatchObject([{ regressedAt: expect.any(Number) }]);
-});
-
-it('lag holds the rollout until it is over, and nothing counts once the watch has ended', async () => {
-  const node = await aNode();
-  const { rollout_id } = await passedCheck(node);
-  const troubledBy = async (report, inMs) => {
-    await node.report(report);
-    await node.watch(inMs);
-    return (await loadHealthHolds(fixture.db, rollout_id)).troubled;
-  };
-  expect(await troubledBy({ metrics: metricsOf({ catching_up: 1 }) })).toMatchObject([{ regressedAt: null }]);
-  expect(await troubledBy({})).toEqual([]);
-  expect(await troubledBy({ restarts: 1 }, 700_000)).toEqual([]);
-});
-
-it('a failed attempt counts the blocks that were missed until the old version signs', async () => {
-  const node = await aNode();
-  const { rollout_node_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
-  const setRow = (values) =>
-    fixture.db.updateTable('rollout_nodes').set(values).where('id', '=', rollout_node_id).execute();
-  const missedAfter = async (turns) => {
-    await node.report(signs(turns));
-    await missedTurns(fixture.services).run(new Date());
-    return (await listNodeUpgrades(fixture.db, node.nodeId, { limit: 1 })).items[0].missed;
-  };
-  await node.report(signs('MSS'));
-  await setRow({ started_at: NOW });
-  await node.report(signs('MSSSMM'));
-  await setRow({ status: 'failed', ended_at: NOW });
-  expect(await missedAfter('MSSSMMM')).toEqual({ count: 3, unit: 'block', at_least: true });
-  expect(await missedAfter('MSSSMMMMSSM')).toEqual({ count: 4, unit: 'block', at_least: false });
-});
-
-it('a rollback that has passed its check has its count at once', async () => {
-  const node = await aNode();
-  const { rollout_node_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
-  const row = fixture.db.updateTable('rollout_nodes').where('id', '=', rollout_node_id);
-  await node.report(signs('SSS'));
-  await row.set({ started_at: NOW, attempt_direction: 'rollback' }).execute();
-  await node.report(signs('SSSMSS'));
-  await row.set({ status: 'rolled_back', ended_at: NOW }).execute();
-  await missedTurns(fixture.services).run(new Date());
-  const { items } = await listNodeUpgrades(fixture.db, node.nodeId, { limit: 1 });
-  expect(items[0].missed).toEqual({ count: 1, unit: 'block', at_least: false });
-});
-
-it('an attempt soon after another is held to the older baseline, but counts only its own missed blocks', async () => {
-  const node = await aNode();
-  await node.report(signs('SSS'));
-  const upgrade = await fixture.validation(node.nodeId);
-  await fixture.resultOf(upgrade, {});
-  await fixture.db
-    .updateTable('health_validations')
-    .set({ status: 'passed', ended_at: NOW })
-    .where('id', '=', upgrade)
-    .execute();
-  const first = await fixture.validationRow(upgrade);
-  const rows = fixture.db.updateTable('rollout_nodes');
-  await rows.set({ status: 'succeeded' }).where('id', '=', first.rollout_node_id).execute();
-  await node.report(signs('SSSMMSS', { keys: { identity: 'BB', count: 1 } }));
-
-  const id = await fixture.validation(node.nodeId);
-  const { rollout_id, rollout_node_id } = await fixture.validationRow(id);
-  await fixture.db
-    .updateTable('agent_commands')
-    .set({ rollout_id, rollout_node_id })
-    .where('node_id', '=', node.nodeId)
-    .execute();
-  await rows.set({ started_at: NOW }).where('id', '=', rollout_node_id).execute();
-  await fixture.db.updateTable('health_validations').set({ since: NOW }).where('id', '=', id).execute();
-  await recordBaselines(fixture.db, new ChainEvaluators(async () => chainHealth({}), fixture.services.log));
-  expect((await fixture.validationRow(id)).baseline.signing).toMatchObject({ keys: { identity: 'AA' }, lastTurn: 7 });
 });

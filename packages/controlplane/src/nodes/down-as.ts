@@ -23,3 +23,6 @@ export const DOWN_AS = sql<DownAs | null>`case
   when (n.signing ->> 'signedAs' is not null or n.node_type = 'validator' and ${IS_STOPPED}) and ${IS_COVERED} then 'standby'
   when ${IS_STOPPED} then 'stopped'
   else 'failed' end`;
+
+/** The node `n` has signed, and is down while another signs in its place. */
+export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null and (${DOWN_AS}) = 'standby') is true)`;

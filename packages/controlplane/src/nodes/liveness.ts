@@ -1,5 +1,5 @@
 import { OFFLINE_AFTER_MS } from '@hoodcloud/domain/node/silence';
-import { sql } from 'kysely';
+import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 
 export { OFFLINE_AFTER_MS };
@@ -19,6 +19,11 @@ export const HEARTBEAT_MS = sql<number | null>`(date_part('epoch', n.last_heartb
 /** Whether the last heartbeat is recent. A brief reconnect does not make a node offline. */
 export function isOnline(lastHeartbeatAt: Date | null, now: Date): boolean {
   return lastHeartbeatAt !== null && now.getTime() - lastHeartbeatAt.getTime() < OFFLINE_AFTER_MS;
+}
+
+/** `isOnline` for a query on `nodes`. */
+export function onlineAt(now: Date): RawBuilder<boolean> {
+  return sql<boolean>`coalesce(last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}, false)`;
 }
 
 /**

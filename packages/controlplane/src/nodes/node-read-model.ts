@@ -14,7 +14,7 @@ import type { NodeComponentsTable, NodeConfigStateTable, NodesTable } from '../d
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
 import { shownColumns } from '../http/views.ts';
-import { isOnline, OFFLINE_AFTER_MS } from './liveness.ts';
+import { isOnline, onlineAt } from './liveness.ts';
 import { holdViews } from './node-holds.ts';
 import { lagsOf } from './node-metrics.ts';
 import { loadShippedAgents, type ShippedAgents } from './shipped-agents.ts';
@@ -60,11 +60,6 @@ export async function listNodes(db: Db, filter: NodeListQuery): Promise<Page<Nod
 
 function runsVersion(version: string) {
   return sql<boolean>`exists (select from node_config_state s where s.node_id = nodes.id and s.binary_version = ${version})`;
-}
-
-/** `isOnline` for the database; a node that never sent a heartbeat is offline. */
-function onlineAt(now: Date) {
-  return sql<boolean>`coalesce(last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}, false)`;
 }
 
 /** One node; null when there is none. */

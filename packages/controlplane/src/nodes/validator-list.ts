@@ -10,8 +10,8 @@ import { type RawBuilder, type Selectable, sql } from 'kysely';
 import { containsText, type Db } from '../db/database.ts';
 import type { NodesTable } from '../db/generated/tables.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
-import { DOWN_AS } from './down-as.ts';
-import { OFFLINE_AFTER_MS } from './liveness.ts';
+import { IS_REPLACED } from './down-as.ts';
+import { onlineAt } from './liveness.ts';
 import { signingView } from './signing-view.ts';
 
 type Filter = Omit<ValidatorListQuery, 'limit' | 'cursor'>;
@@ -35,11 +35,11 @@ type Row = Pick<
 const IS_VALIDATOR = sql`(node_type = 'validator' or signing ->> 'signedAs' is not null or signing ->> 'standing' <> 'inactive')`;
 
 function validators({ chain_profile_id: chain, name, rollout_id: rollout }: Filter, now: Date): RawBuilder<unknown> {
-  const online = sql`last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}`;
+  const online = onlineAt(now);
   const conditions = [
     sql`removed_at is null and not pending_approval and ${IS_VALIDATOR}`,
     // Its successor stands for the key. To show it as not signing would invite somebody to start it.
-    sql`(${online} and signing ->> 'signedAs' is not null and (${DOWN_AS}) = 'standby') is not true`,
+    sql`not (${online} and ${IS_REPLACED})`,
     ...(chain ? [sql`chain_profile_id = ${chain}`] : []),
     ...(name ? [containsText('name', name)] : []),
     ...(rollout ? [sql`chain_profile_id = (select chain_profile_id from rollouts where id = ${rollout})`] : []),

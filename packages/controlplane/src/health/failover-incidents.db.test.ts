@@ -1,0 +1,105 @@
+import { randomUUID } from 'node:crypto';
+import { sql } from 'kysely';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { resolveIncident } from '../incidents/incident-service.ts';
+import { findNode } from '../nodes/node-read-model.ts';
+import { HealthFixture } from '../testing/health/health-fixture.ts';
+import { reportingNode, signs } from '../testing/health/reporting-node.ts';
+
+let fixture: HealthFixture;
+beforeAll(async () => {
+  fixture = await HealthFixture.create();
+});
+afterAll(() => fixture.dispose());
+
+const aNode = (options) => reportingNode(fixture, options);
+
+async function failedOver() {
+  const chain = randomUUID();
+  const [old, standby] = [await aNode({ chain }), await aNode({ chain })];
+  const open = async () => [...(await old.incidents()), ...(await standby.incidents())];
+  const withKey = signs('SS', { localKeys: { ids: ['AA'] } });
+  await old.report(withKey);
+  await old.report({ active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) });
+  await standby.report(withKey);
+  return { old, standby, open, withKey };
+}
+
+const STOPPED = { active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) };
+const isPaged = async (node) => (await node.incidents()).some(({ category }) => category === 'validator_not_signing');
+
+it('an old validator that is stuck in an upgrade does not hide that its standby has stopped', async () => {
+  const { old, standby } = await failedOver();
+  await old.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await standby.report(STOPPED);
+  expect(await isPaged(standby)).toBe(true);
+});
+
+it('a validator that is stopped in its health check has an incident, unless a standby has taken over', async () => {
+  const { old, standby, withKey } = await failedOver();
+  await standby.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await standby.report(STOPPED);
+  expect([await isPaged(old), await isPaged(standby)], 'at the swap').toEqual([false, false]);
+  await fixture.validation(standby.nodeId);
+  expect(await isPaged(standby)).toBe(true);
+  await old.report(withKey);
+  expect([await isPaged(old), await isPaged(standby)]).toEqual([false, false]);
+});
+
+it('a second signer pages again, although the incident for the copied key is still open', async () => {
+  const { old, open, withKey } = await failedOver();
+  const [reminder] = await open();
+  await old.report(withKey);
+  const [alarm] = await open();
+  expect(alarm.id).not.toBe(reminder.id);
+  expect(alarm.summary).toContain('More than one of them was just seen running with it');
+});
+
+it('pages each time that a node runs with the key while its other node is silent and was not seen to stop', async () => {
+  const { old, standby, open, withKey } = await failedOver();
+  const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
+  const nameOf = async ({ nodeId }) => (await findNode(fixture.db, nodeId)).name;
+  const silence = ({ nodeId }) =>
+    sql`update node_components set updated_at = updated_at - interval '1 minute',
+               keys_loaded_at = keys_loaded_at - interval '1 minute' where node_id = ${nodeId}`.execute(fixture.db);
+  const [reminder] = await duplicates();
+  await silence(old);
+  expect(await duplicates(), 'it was seen to stop').toMatchObject([{ id: reminder.id }]);
+
+  const seen = new Set([reminder.id]);
+  for (const [silent, running] of [
+    [standby, old],
+    [old, standby],
+  ]) {
+    await silence(silent);
+    await running.report(withKey);
+    const [alarm, ...more] = await duplicates();
+    expect(alarm.summary).toContain(`${await nameOf(running)} runs with it, and ${await nameOf(silent)} may too`);
+    expect(alarm.summary, 'it may be the only signer').toMatch(/Make sure now .* If you cannot, stop/);
+    expect([seen.has(alarm.id), more]).toEqual([false, []]);
+    seen.add(alarm.id);
+  }
+});
+
+it("warns against a start of the old validator when its standby's agent goes silent", async () => {
+  const { old, standby } = await failedOver();
+  const silent = { state: 'down', last_heartbeat_at: new Date(0) };
+  const { name } = await fixture.db
+    .updateTable('nodes')
+    .set(silent)
+    .where('id', '=', standby.nodeId)
+    .returning('name')
+    .executeTakeFirstOrThrow();
+  const page = (await old.incidents()).find(({ category }) => category === 'validator_not_signing');
+  expect(page.summary).toContain(`${name} has taken over its key and may still be signing`);
+});
+
+it('after a failover only the copied key is an incident, which can be accepted while the old node is stopped', async () => {
+  const { old, standby, open, withKey } = await failedOver();
+  const found = await open();
+  expect(found.map(({ category }) => category)).toEqual(['duplicate_key']);
+  await resolveIncident(fixture.db, { id: found[0].id, actor: 'key:ann' });
+  expect(await open()).toEqual([]);
+  for (const node of [old, standby]) await node.report(withKey);
+  expect(await open()).toMatchObject([{ category: 'duplicate_key' }]);
+});
