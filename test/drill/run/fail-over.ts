@@ -19,8 +19,8 @@ export async function retireValidator(run: Run, takeDown: string): Promise<void>
   run.declare('stopped', 'validator');
 }
 
-/** It reads the validator's disk, so that host may be off. */
-export async function promoteStandby(run: Run): Promise<void> {
+/** It reads the validator's disk, so that host may be off. @returns the exit code of the start */
+export async function promoteStandby(run: Run): Promise<number> {
   const { runtime, host } = run.fleet;
   const end = run.declare('rekeyed', 'standby');
   await host('standby').sh(runtime.stop);
@@ -29,7 +29,10 @@ export async function promoteStandby(run: Run): Promise<void> {
     await host('standby').sh(`cat /srv/copied >${path}`);
   }
   await run.wait(15); // a person is no script
-  await host('standby').sh(runtime.start);
+  const { code } = await host('standby').exec('sh', '-c', runtime.start);
+  const force = ['hoodcloud-agent', 'start-node', 'forkd', '--force'];
+  const { exitCode } = code === 0 ? { exitCode: code } : await run.type(force, { host: host('standby') });
   await run.sees(20, ({ nodes }) => nodes.standby?.loadedKey === run.history.validatorKey);
   end();
+  return exitCode;
 }
