@@ -137,6 +137,14 @@ describe('a manual rollback', () => {
     expect(host.journal).toEqual(before);
   });
 
+  it('says that it cannot be undone if the running binary was replaced by hand', async () => {
+    await upgraded('v2');
+    const backUp = async () => (await (await life()).hand.preview('node', null)).steps[0];
+    expect(await backUp()).toContain('can be undone');
+    host.installed = V1;
+    expect(await backUp()).toContain('cannot return to the running release');
+  });
+
   it('reports its progress', async () => {
     await upgraded('v2');
     const { hand } = await life();

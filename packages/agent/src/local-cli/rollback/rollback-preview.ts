@@ -8,6 +8,8 @@ import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
 import { checkpointPolicySince } from './rollback-request.ts';
 
+const NOT_RUNNING = 'which were replaced after the start, so an undo cannot return to the running release';
+
 /** What a rollback would do, shown to the operator for confirmation. */
 export interface RollbackPreview {
   readonly binary_name: string;
@@ -52,6 +54,8 @@ export async function describeRollback(
   const target = plan.kind === 'finish' ? payloadOf(record).artifact?.checksum : record.before.installedChecksum;
   const configs = configPaths(plan);
   const whyDown = await whyStaysDown(managed, plan.kind === 'go_back' ? 'attempt' : 'undo');
+  const { runningChecksum: running, installedChecksum: installed } = status;
+  const isReplaced = component.runtime.artifactKind === 'file' && running !== null && running !== installed;
   const willRun = whyDown === null;
   const { hooks = [], lasting = [] } = plan.kind === 'go_back' ? plan : {};
   const hooksAt = (point: HookPoint): string[] =>
@@ -78,7 +82,9 @@ export async function describeRollback(
     checkpoint_taken_at: isUsable ? new Date(checkpoint.takenAtMs).toISOString() : null,
     downgrade_damages_data: Boolean(checkpointPolicySince(records, record)?.damageStatedBy),
     steps: [
-      ...(plan.kind === 'go_back' ? ['back up the current files, so that the rollback can be undone'] : []),
+      ...(plan.kind === 'go_back'
+        ? [`back up the current files, ${isReplaced ? NOT_RUNNING : 'so that the rollback can be undone'}`]
+        : []),
       ...hooksAt('before_stop'),
       `stop ${service} and wait for it to exit; it is never killed`,
       ...hooksAt('before_install'),
