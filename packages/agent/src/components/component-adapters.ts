@@ -120,7 +120,7 @@ export function componentFor(config: AgentConfig, component: ComponentConfig, sh
     move,
     doubleSignCheck,
     keys,
-    asksToStart: () => (intentFile(config.state_dir, binaryName).read()?.asksUntilMs ?? 0) > Date.now(),
+    intent: intentFile(config.state_dir, binaryName),
     runtime: adapterFor(config, component, shared),
   };
 }

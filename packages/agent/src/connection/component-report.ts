@@ -8,12 +8,14 @@ import {
   RuntimeType,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { ConsensusRound } from '@hoodcloud/domain/fork/consensus-round';
+import type { RunIntent } from '@hoodcloud/domain/guards/run-intent';
 import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import type { Checkpoints } from '../checkpoint/checkpoints.ts';
 import { describeError } from '../errors/agent-error.ts';
 import { residentBytes } from '../host/process-table.ts';
 import type { KeysInUse, KeyWatch } from '../lifecycle/managed-service.ts';
+import type { StateFile } from '../lifecycle/state-file.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
 import { isMeantToRun, type RuntimeAdapter, ServiceUnloaded } from '../runtime/contract/runtime-adapter.ts';
@@ -40,7 +42,7 @@ export interface ReportedComponent {
   readonly checkpoints?: Checkpoints;
   readonly signing?: SigningWatch;
   readonly keys?: KeyWatch | undefined;
-  readonly asksToStart?: (() => boolean) | undefined;
+  readonly intent?: StateFile<RunIntent> | undefined;
   /**
    * What the node has announced about stopping for a fork.
    * @param height its height now; null if that can't be read
@@ -82,7 +84,8 @@ export async function reportOn(
   const votes = height !== null && height === lastHeight ? await readConsensusVotes(probes, wanted.probes) : null;
   const head = wanted.reference && probes.referenceHead(wanted.reference, wanted.probeTimeoutMs);
   // Before the status, so that no report shows a node that is being started as neither asking nor running.
-  const asksToStart = component.asksToStart?.() ?? false;
+  const { asksUntilMs = 0, stoppedAtBootMs } = component.intent?.read() ?? {};
+  const asksToStart = asksUntilMs > Date.now();
   const [status, configChecksums, notice] = await Promise.all([
     runtime.status(),
     checksumsOf(runtime, configPaths),
@@ -123,6 +126,7 @@ export async function reportOn(
     crashed: status.crashed ?? false,
     stopped: status.state === 'stopped' && !isMeantToRun(status) && !status.exited,
     asksToStart,
+    ...(stoppedAtBootMs !== undefined && { stoppedAtBootMs: BigInt(stoppedAtBootMs) }),
     otherInstances: [...(status.otherInstances ?? [])],
     runtimeHealth: status.healthCheck ? RUNTIME_HEALTHS[status.healthCheck.status] : RuntimeHealth.UNSPECIFIED,
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),

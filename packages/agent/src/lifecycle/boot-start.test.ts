@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { reportOn } from '../connection/component-report.ts';
 import { bootId } from '../host/process-table.ts';
 import { oneAtATime } from '../host/timers.ts';
+import { ComponentProbes } from '../probes/component-probes.ts';
 import { validator } from '../testing/upgrade/validator-scene.ts';
 import { ServiceWatch } from './service-watch.ts';
 import { startService } from './start-service.ts';
@@ -22,8 +24,6 @@ async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
   const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
   host.shows = { ...host.shows, mainPidStartedAt: (uptimeMs - runsForMs) / 10, ...shows };
   await service.parts.intent.write({ state: 'run', sinceMs: 0, wasEnabled: true, bootId: 'earlier', ...intent });
-  const end = new AbortController();
-  onTestFinished(() => end.abort());
   const watch = new ServiceWatch(agent.stateDir, pino({ level: 'silent' }));
   const inTurn = oneAtATime();
   return {
@@ -32,7 +32,14 @@ async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
     hear: (rules) => watch.onRules(rules),
     /** Resolves when the component's queue is free for other work. */
     startAgent: () => watch.checkBoot(service, inTurn),
-    follow: () => void watch.follow(service, inTurn, end.signal),
+    follow: () => {
+      const end = new AbortController();
+      const following = watch.follow(service, inTurn, end.signal);
+      onTestFinished(() => {
+        end.abort();
+        return following;
+      });
+    },
   };
 }
 
@@ -44,6 +51,20 @@ describe('a validator that its host has started at boot', () => {
     await started;
     expect([host.process, host.held]).toEqual([null, holderRuns]);
     expect(await service.stored()).toMatchObject({ state: 'duplicate_key', detail: 'standby' });
+  });
+
+  it('is reported as such until somebody starts it', async () => {
+    const { agent, host, service, hear, startAgent } = await booted();
+    const { runtime, intent } = service.parts;
+    const component = { binaryName: 'node', runtime, intent, probes: new ComponentProbes({}) };
+    const reported = async () => (await reportOn(component, [], null)).report.stoppedAtBootMs;
+    hear(banBy(false));
+    await startAgent();
+    await agent.watch();
+    expect(await reported()).toBeGreaterThan(0n);
+    Object.assign(host, { wanted: true }).spawn();
+    await agent.watch();
+    expect(await reported()).toBeUndefined();
   });
 
   it('is stopped although the ban ends when the control plane sees it with the key', async () => {

@@ -1,3 +1,4 @@
+import { withState } from '@hoodcloud/domain/guards/run-intent';
 import { bootVerdict } from '@hoodcloud/domain/guards/start-at-boot';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { ageMs, bootId } from '../host/process-table.ts';
@@ -16,7 +17,7 @@ export async function checkBootStart(
   service: ManagedService,
   firstBans: readonly StartBan[] | null,
 ): Promise<ReturnType<typeof bootVerdict>> {
-  const { binaryName, runtime, intent } = service.parts;
+  const { binaryName, runtime, intent, now } = service.parts;
   const [stored, boot] = [await service.stored(), await bootId()];
   if (!service.canStayDown || stored.bootId === boot) return 'leave';
   const ban = firstBans?.find((one) => one.binaryName === binaryName) ?? service.ban;
@@ -30,7 +31,10 @@ export async function checkBootStart(
     hasHeard: firstBans !== null,
   });
   if (verdict === 'stop') {
-    await service.set('duplicate_key', holder);
+    await intent.write({
+      ...withState(await service.stored(), 'duplicate_key', now(), holder),
+      stoppedAtBootMs: now(),
+    });
     await keepDown(service);
   }
   if (verdict !== 'wait') await intent.write({ ...(await service.stored()), bootId: boot });

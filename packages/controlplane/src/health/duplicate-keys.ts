@@ -1,8 +1,10 @@
 import { isUnaccountedFor, type KeyHolder, signs } from '@hoodcloud/domain/guards/start-ban';
-import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { sql } from 'kysely';
+import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents } from '../incidents/lasting-incidents.ts';
-import { loadSharedKeys } from '../nodes/shared-keys.ts';
+import { loadSharedKeys, type SharedKeys } from '../nodes/shared-keys.ts';
 import { ACTOR, incidentOf } from './validator-incidents.ts';
 
 /** Opens an incident for nodes of one chain that hold the same validator key. Nodes that share a remote signer hold none. */
@@ -12,25 +14,57 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
     name: 'duplicate-keys',
     intervalMs: 10_000,
     run: async (now) => {
-      const findings = (await loadSharedKeys(db)).map(({ holders, key, count: keys }): Finding => {
-        const ids = [...new Set(holders.map(({ nodeId }) => nodeId))];
-        const names = [...new Set(holders.map(({ name }) => name))].sort();
-        const [, secondLoadedAt = 0] = holders.map(({ loadedAt }) => loadedAt).sort((a, b) => b - a);
-        const hasStandby = holders.filter(({ state }) => state !== 'stopped').length < 2;
-        const why = reason('duplicate_key', {
-          nodes: names.join(' and '),
-          key: keys > 1 ? `${key} and ${keys - 1} more` : key,
-        });
-        const { advice, suffix } = dangerOf(holders);
-        const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${suffix}`;
-        return {
-          incident: incidentOf('duplicate_key', ids[0] ?? null, why, advice, dedupeKey),
-          ...(hasStandby && { acceptedAfter: new Date(secondLoadedAt) }),
-        };
-      });
-      return incidents.update(findings, now);
+      const shared = await loadSharedKeys(db);
+      const stops = await loadStopsAtBoot(db, shared);
+      return incidents.update(
+        shared.flatMap((keys) => [sharedKeyFinding(keys), ...bootFindings(keys, stops)]),
+        now,
+      );
     },
   };
+}
+
+function whyOf({ holders, key, count }: SharedKeys): Reason {
+  const names = [...new Set(holders.map(({ name }) => name))].sort();
+  return reason('duplicate_key', { nodes: names.join(' and '), key: count > 1 ? `${key} and ${count - 1} more` : key });
+}
+
+function sharedKeyFinding(keys: SharedKeys): Finding {
+  const { holders } = keys;
+  const ids = [...new Set(holders.map(({ nodeId }) => nodeId))];
+  const [, secondLoadedAt = 0] = holders.map(({ loadedAt }) => loadedAt).sort((a, b) => b - a);
+  const hasStandby = holders.filter(({ state }) => state !== 'stopped').length < 2;
+  const { advice, suffix } = dangerOf(holders);
+  const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${suffix}`;
+  return {
+    incident: incidentOf('duplicate_key', ids[0] ?? null, whyOf(keys), advice, dedupeKey),
+    ...(hasStandby && { acceptedAfter: new Date(secondLoadedAt) }),
+  };
+}
+
+/** Such a node may have run for less than a heartbeat, so only its agent knows. */
+function bootFindings(keys: SharedKeys, stops: ReadonlyMap<string, string>): Finding[] {
+  return keys.holders.flatMap(({ nodeId, binaryName, name }) => {
+    const at = stops.get(`${nodeId} ${binaryName}`);
+    if (at === undefined) return [];
+    const advice = `${name} started at boot with it, and may have signed before its agent stopped it. Check that one node signs, and whether the chain has recorded a double signature. Then disable the service on each other node and resolve this incident.`;
+    const incident = incidentOf('duplicate_key', nodeId, whyOf(keys), advice, `${nodeId}:boot:${at}`);
+    return [{ incident, acceptedAfter: new Date(0) }];
+  });
+}
+
+/** By node id and component. The times are the hosts' own, so they only tell one stop from another. */
+async function loadStopsAtBoot(db: Db, shared: readonly SharedKeys[]): Promise<Map<string, string>> {
+  const ids = shared.flatMap(({ holders }) => holders.map(({ nodeId }) => nodeId));
+  if (ids.length === 0) return new Map();
+  const { rows } = await sql<{ component: string; at: string }>`
+    select n.id || ' ' || (part ->> 'binary_name') as component, part ->> 'stopped_at_boot_ms' as at
+      from unnest(${ids}::uuid[]) as n(id)
+     cross join lateral (
+        select components from node_heartbeats where node_id = n.id order by received_at desc limit 1) latest
+     cross join jsonb_array_elements(latest.components) as part
+     where part ->> 'stopped_at_boot_ms' is not null`.execute(db);
+  return new Map(rows.map(({ component, at }) => [component, at]));
 }
 
 /** Each possible second signer gets an incident of its own, so that it pages someone who has left an earlier one open. */
@@ -40,7 +74,7 @@ function dangerOf(holders: readonly KeyHolder[]): { advice: string; suffix: stri
   if (second) {
     return {
       advice:
-        'More than one of them was just seen running with it. Stop all but one now: a key that signs twice is slashed.',
+        'More than one of them has run with it in the last half minute. Unless you have just powered one off, stop all but one now: a key that signs twice is slashed.',
       suffix: ':running',
     };
   }

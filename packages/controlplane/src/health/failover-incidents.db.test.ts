@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { sql } from 'kysely';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { findNode } from '../nodes/node-read-model.ts';
 import { HealthFixture } from '../testing/health/health-fixture.ts';
@@ -26,6 +26,9 @@ async function failedOver() {
 }
 
 const STOPPED = { active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) };
+const silence = ({ nodeId }) =>
+  sql`update node_components set updated_at = updated_at - interval '1 minute',
+               keys_loaded_at = keys_loaded_at - interval '1 minute' where node_id = ${nodeId}`.execute(fixture.db);
 const isPaged = async (node) => (await node.incidents()).some(({ category }) => category === 'validator_not_signing');
 
 it('an old validator that is stuck in an upgrade does not hide that its standby has stopped', async () => {
@@ -52,16 +55,13 @@ it('a second signer pages again, although the incident for the copied key is sti
   await old.report(withKey);
   const [alarm] = await open();
   expect(alarm.id).not.toBe(reminder.id);
-  expect(alarm.summary).toContain('More than one of them was just seen running with it');
+  expect(alarm.summary).toContain('Unless you have just powered one off, stop all but one');
 });
 
 it('pages each time that a node runs with the key while its other node is silent and was not seen to stop', async () => {
   const { old, standby, open, withKey } = await failedOver();
   const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
   const nameOf = async ({ nodeId }) => (await findNode(fixture.db, nodeId)).name;
-  const silence = ({ nodeId }) =>
-    sql`update node_components set updated_at = updated_at - interval '1 minute',
-               keys_loaded_at = keys_loaded_at - interval '1 minute' where node_id = ${nodeId}`.execute(fixture.db);
   const [reminder] = await duplicates();
   await silence(old);
   expect(await duplicates(), 'it was seen to stop').toMatchObject([{ id: reminder.id }]);
@@ -79,6 +79,27 @@ it('pages each time that a node runs with the key while its other node is silent
     expect([seen.has(alarm.id), more]).toEqual([false, []]);
     seen.add(alarm.id);
   }
+});
+
+it('pages for each start at boot that an agent has ended, until a person has resolved that', async () => {
+  const { old, open } = await failedOver();
+  const alarms = async () => (await open()).filter(({ summary }) => summary.includes('started at boot'));
+  await old.report({ ...STOPPED, stoppedAtBootMs: 1n });
+  const [alarm] = await alarms();
+  expect(alarm).toMatchObject({ severity: 'critical', summary: expect.stringContaining('double signature') });
+  await resolveIncident(fixture.db, { id: alarm.id, actor: 'key:ann' });
+  expect(await alarms()).toEqual([]);
+  await old.report({ ...STOPPED, stoppedAtBootMs: 2n });
+  expect(await alarms()).toHaveLength(1);
+});
+
+it('pages for a start beside a silent node also just after an outage of the control plane', async () => {
+  const { old, standby, open, withKey } = await failedOver();
+  await sql`insert into gateways values ('back', now(), now() + interval '1 minute')`.execute(fixture.db);
+  onTestFinished(() => sql`delete from gateways`.execute(fixture.db));
+  await silence(standby);
+  await old.report(withKey);
+  expect((await open()).map(({ summary }) => summary).join()).toContain('was not seen to stop');
 });
 
 it("warns against a start of the old validator when its standby's agent goes silent", async () => {

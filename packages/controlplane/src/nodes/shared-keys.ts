@@ -65,7 +65,9 @@ async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<stri
   const isOutage = isRecovering(await silenceCountsFrom(db, now), now.getTime());
   // After an outage of the control plane, a silent node probably still runs, but its last report proves nothing new.
   const presumed = (row: KeyHolder): KeyHolder =>
-    isOutage && !row.isReporting && row.state === 'loaded' ? { ...row, state: 'starting', isReporting: true } : row;
+    isOutage && !row.isReporting && row.state === 'loaded'
+      ? { ...row, state: 'starting', isReporting: true, isPresumed: true }
+      : row;
   return new Map(rows.map((row) => [`${row.nodeId} ${row.binaryName}`, presumed(row)]));
 }
 

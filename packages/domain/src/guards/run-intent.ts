@@ -18,6 +18,8 @@ export interface RunIntent {
   readonly asksUntilMs?: number | undefined;
   /** The last boot of the host whose start of the service has been checked. */
   readonly bootId?: string | undefined;
+  /** When the agent stopped it after such a start, which may have signed. It lasts as long as `state`. */
+  readonly stoppedAtBootMs?: number | undefined;
 }
 
 /** What the service manager shows. */
@@ -53,7 +55,7 @@ export function whyDown({ state, detail = '', wasEnabled, isFenced }: Omit<RunIn
 }
 
 export function withState(intent: RunIntent, state: RunState, nowMs: number, detail?: string): RunIntent {
-  return state === intent.state ? intent : { ...intent, state, detail, sinceMs: nowMs };
+  return state === intent.state ? intent : { ...intent, state, detail, sinceMs: nowMs, stoppedAtBootMs: undefined };
 }
 
 /** The intent after a look at the service, which is how stops and starts by any other tool are noticed. */

@@ -23,6 +23,8 @@ export interface KeyHolder {
   readonly state: 'loaded' | 'starting' | 'crashed' | 'stopped';
   /** False if `state` is only the last that was heard. */
   readonly isReporting: boolean;
+  /** It is silent, and counts as reporting only because the control plane has been away. */
+  readonly isPresumed?: boolean;
   /** Epoch milliseconds at which it was last `loaded`; 0 if unknown. */
   readonly loadedAt: number;
   /** Epoch milliseconds of its last report. */
@@ -35,8 +37,8 @@ export function signs({ state, isReporting }: KeyHolder): boolean {
 }
 
 /** It may run or start without anybody seeing that. */
-export function isUnaccountedFor({ state, isReporting }: KeyHolder): boolean {
-  return state !== 'stopped' && !isReporting;
+export function isUnaccountedFor({ state, isReporting, isPresumed = false }: KeyHolder): boolean {
+  return state !== 'stopped' && (!isReporting || isPresumed);
 }
 
 /**

@@ -1,10 +1,12 @@
 import type { HealthProbes, Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
+import type { RunIntent } from '@hoodcloud/domain/guards/run-intent';
 import type { UpgradeStepName } from '@hoodcloud/domain/state/upgrade-phase';
 import type { Checkpoints } from '../../checkpoint/checkpoints.ts';
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import type { DoubleSignCheck } from '../../lifecycle/double-sign-check.ts';
 import type { KeyWatch, ManagedService } from '../../lifecycle/managed-service.ts';
+import type { StateFile } from '../../lifecycle/state-file.ts';
 import type { IfDown } from '../../lifecycle/stop-service.ts';
 import type { StartBudgets } from '../../lifecycle/watch-node.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
@@ -178,8 +180,8 @@ export function configPathsOf({ configFiles }: Pick<ActionParams, 'configFiles'>
 
 /** One component of the node as the agent's own configuration has it, with the adapter for its runtime. */
 export interface Component {
-  /** Whether `start-node` is waiting for the control plane. */
-  readonly asksToStart?: (() => boolean) | undefined;
+  /** For its reports. */
+  readonly intent?: StateFile<RunIntent> | undefined;
   /** Absent for the agent itself, which stays when its node moves. */
   readonly move?: NodeMove | undefined;
   readonly binaryName: string;

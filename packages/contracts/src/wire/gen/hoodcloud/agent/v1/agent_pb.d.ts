@@ -1416,6 +1416,14 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: bool asks_to_start = 117;
    */
   asksToStart: boolean;
+
+  /**
+   * When the agent stopped it because its host had started it beside the holder of its key, in epoch milliseconds.
+   * It is sent until somebody starts the node.
+   *
+   * @generated from field: optional uint64 stopped_at_boot_ms = 118;
+   */
+  stoppedAtBootMs?: bigint | undefined;
 };
 
 /**
