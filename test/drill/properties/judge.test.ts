@@ -108,6 +108,11 @@ describe('the properties', () => {
     expect(faultsOf(history).filter((fault) => fault.includes('signers'))).toEqual(faults);
   });
 
+  it('want a page also for two signers that were brief', () => {
+    const brief = (sample) => sample.at < 30 && rpc({ loadedKey: 'AA' })(sample);
+    expect(faultsOf(historyWith(brief, span('second-signer')))).toContain('no-page-for-two-signers');
+  });
+
   it('ask for more samples while a finding has not lasted long enough', () => {
     expect(judge(historyWith(rpc(DOWN), {}, 40))).toMatchObject({ violations: [], isOpen: true });
   });

@@ -22,14 +22,21 @@ export const truePages: Property = {
   'no-page-for-two-signers': whileHeard({
     seconds: NOTICE_SECONDS,
     find: (now) => {
-      if (now.signers.length < 2) return [];
-      let before: Instant | undefined = now;
-      while (before && (before.signers.length > 1 || before.sample.said === null)) before = before.previous;
+      const seen = new Set<string>();
+      let [then, signers]: [Instant | undefined, readonly string[]] = [now, []];
+      for (
+        ;
+        then && (signers.length < 2 || then.signers.length > 1 || then.sample.said === null);
+        then = then.previous
+      ) {
+        if (then.signers.length > 1) signers = then.signers;
+        for (const id of keyIncidents(then)) seen.add(id);
+      }
       // The incident that a copied key has opened earlier wakes nobody.
-      const known = before?.sample.said?.incidents.map(({ id }) => id) ?? [];
-      return now.sample.said?.incidents.some(({ id, category }) => category === 'duplicate_key' && !known.includes(id))
+      for (const id of then ? keyIncidents(then) : []) seen.delete(id);
+      return signers.length < 2 || seen.size > 0
         ? []
-        : [['chain', `${now.signers.join(' and ')} run with the validator's key, and no new incident says so`]];
+        : [['chain', `${signers.join(' and ')} have run with the validator's key, and no new incident says so`]];
     },
   }),
   'false-page': whileHeard({
@@ -47,6 +54,10 @@ export const truePages: Property = {
     },
   }),
 };
+
+function keyIncidents({ sample }: Instant): string[] {
+  return (sample.said?.incidents ?? []).filter(({ category }) => category === 'duplicate_key').map(({ id }) => id);
+}
 
 function findings(now: Instant, text: string): Finding[] {
   return unexplained(now).map(({ id, category, summary }) => [
