@@ -336,6 +336,9 @@ export function messageOf({ code, params }: Pick<Reason, 'code' | 'params'>): st
   const counted = (_: string, name: string) => (params[name] === 0 ? '' : `, {${name}} ${name.replace('_', ' ')}`);
   const sentence = REASONS[code].sentence.replace(/\{, (\w+)\}/g, counted);
   return sentence.replace(/\{(\w+)(\?)?(?: (\w+)s)?\}/g, (_, name: string, optional?: string, noun?: string) => {
+    // What a person has typed may lack the full stop that the next sentence needs.
+    if (code === 'canceled_by_operator' && name === 'detail' && params.detail && !/[.!?]$/.test(`${params.why}`))
+      return `. ${params.detail}`;
     if (optional) return params[name] === undefined ? '' : ` ${params[name]}`;
     const value = inWords(name, params[name] ?? '?');
     if (noun === undefined) return String(value);

@@ -93,7 +93,9 @@ describe('the end of a rollout that skipped nodes', () => {
     const nodes = [ended('rpc', 'rolled_back'), { ...ended('standby', 'succeeded'), statusReason: 'left_stopped' }];
     const controls = status === 'canceled' ? [aControl('cancel', NOW)] : [];
     const { reason } = decideNext(aSnapshot({ rollout: { status, statusReason }, nodes, controls }), NOW);
-    expect(messageOf(reason)).toMatch(/standby\. The upgrade has failed on other nodes, so roll it back before/);
+    expect(messageOf(reason)).toMatch(
+      /\. Left stopped.*standby\. The upgrade has failed on other nodes, so roll it back before/,
+    );
   });
 
   it('stays short for a large fleet', () => {
