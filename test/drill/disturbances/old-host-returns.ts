@@ -1,17 +1,20 @@
 import { promoteStandby, retireValidator } from '../run/fail-over.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
-/** How long the agent of a host that has booted may take to connect and stop its node. */
-const STOP_SECONDS = 20;
+/** How long the agent of a host that has booted may take to stop its node, once the server answers. */
+const STOP_SECONDS = 10;
 
-/** After a failover from a dead host, the standby's agent dies too, and that host boots and starts its validator. */
+/**
+ * After a failover from a dead host, the standby's agent dies too. That host then boots and starts its validator while
+ * the server is away.
+ */
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: 'host',
   circumstances: [],
   seconds: 0,
   async begin(run) {
-    const { runtime, host, validatorKey } = run.fleet;
+    const { runtime, host, server, validatorKey } = run.fleet;
     const [old, standby] = [host('validator'), host('standby')];
     const ends = ['validator', 'standby'].map((name) => run.declare('impaired', name));
     await old.kill();
@@ -25,8 +28,13 @@ export const disturbance: Disturbance = {
     // It may vote before its agent stops it, and a slashed key would end the run.
     for (const side of ['--dport', '--sport']) await old.cut(['-p', 'tcp', side, '26656']);
     const endBoot = run.declare('second-signer');
+    const endOutage = run.declare('blind');
+    await server.host.must('systemctl', 'stop', 'hoodcloud-server');
     await old.boot();
-    await run.needs('its agent to run', ({ nodes }) => nodes.validator?.agentProcess);
+    await run.wait(40); // the usual back-off of an agent has grown long by then
+    await server.host.must('systemctl', 'start', 'hoodcloud-server');
+    await run.needs('the server to answer', ({ said }) => said);
+    endOutage();
     await run.wait(STOP_SECONDS);
     endBoot();
     await run.wait(20);

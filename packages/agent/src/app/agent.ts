@@ -207,6 +207,7 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
     openChannel: () => openChannel(config.control_plane),
     credential: () => currentSecret(config.state_dir, credential),
     log,
+    isUrgent: services.isAnswerUrgent,
     listener: {
       hello: async () => ({
         ...thisHost(),

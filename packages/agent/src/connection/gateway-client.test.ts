@@ -76,3 +76,18 @@ it("uses the gateway's reconnect window after a lost session, and its own backof
   await client.run(ending.signal);
   expect(delays).toEqual([90, 2, 4]);
 });
+
+it('does not back off while an answer is urgent', async () => {
+  const ending = new AbortController();
+  const delays: number[] = [];
+  const client = new GatewayClient({
+    openChannel: () => Promise.reject(new Error('refused')),
+    log: { warn: ({ delayMs }) => delays.push(delayMs) === 4 && ending.abort() },
+    random: () => 1,
+    isUrgent: () => delays.length < 3,
+    listener: { onAway: () => undefined },
+  });
+  await client.run(ending.signal);
+  expect(delays.slice(0, 3)).toEqual([1_000, 1_000, 1_000]);
+  expect(delays[3]).toBeGreaterThan(1_000);
+});

@@ -27,6 +27,7 @@ import { plainReason } from './gateway-channel.ts';
 const BACKOFF = { firstMs: 1_000, capMs: 60_000 };
 /** The agent gives up on a connection that has not become a session within this time. */
 export const WELCOME_TIMEOUT_MS = 15_000;
+const URGENT_RETRY_MS = 1_000;
 
 type Stream = ClientDuplexStream<ConnectRequest, ConnectResponse>;
 type Message = NonNullable<MessageInitShape<typeof ConnectRequestSchema>['message']>;
@@ -59,6 +60,8 @@ export interface GatewayClientOptions {
   readonly log: Logger;
   readonly listener: GatewayListener;
   readonly random?: () => number;
+  /** Whether a welcome is needed so soon that the client must not back off. */
+  readonly isUrgent?: () => boolean;
   /** Milliseconds within which a gateway must welcome a new stream. */
   readonly welcomeTimeoutMs?: number;
 }
@@ -79,14 +82,15 @@ export class GatewayClient {
 
   /** Connects, and reconnects after each loss, until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    const { log, random = Math.random } = this.#options;
+    const { log, random = Math.random, isUrgent } = this.#options;
     let failures = 0;
     while (!signal.aborted) {
       const { welcomed, reason } = await this.#session(signal);
       this.#options.listener.onAway(reason);
       if (signal.aborted) break;
       failures = welcomed ? 0 : failures + 1;
-      const delayMs = Math.round(reconnectDelayMs(failures, this.#windowMs, random()));
+      const longestMs = isUrgent?.() ? URGENT_RETRY_MS : Number.POSITIVE_INFINITY;
+      const delayMs = Math.min(longestMs, Math.round(reconnectDelayMs(failures, this.#windowMs, random())));
       log.warn({ reason, failures, delayMs }, 'not connected to the gateway; trying again');
       await pause(delayMs, signal);
     }

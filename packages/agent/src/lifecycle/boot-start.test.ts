@@ -29,6 +29,7 @@ async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
   return {
     ...scene,
     service,
+    watch,
     hear: (rules) => watch.onRules(rules),
     /** Resolves when the component's queue is free for other work. */
     startAgent: () => watch.checkBoot(service, inTurn),
@@ -107,6 +108,15 @@ describe('a validator that its host has started at boot', () => {
     await sleep(200);
     hear(banBy(false));
     await vi.waitFor(() => expect(host.process).toBeNull(), 10_000);
+  });
+
+  it('makes an answer of the control plane urgent until it has come', async () => {
+    const { watch, hear, startAgent } = await booted();
+    const started = startAgent();
+    expect(watch.isAnswerUrgent()).toBe(true);
+    hear(NO_BAN);
+    await started;
+    expect(watch.isAnswerUrgent()).toBe(false);
   });
 
   it('is stopped with its other units', async () => {

@@ -1,3 +1,4 @@
+import { BOOT_WINDOW_MS } from '@hoodcloud/domain/guards/start-at-boot';
 import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
 import type { Logger } from 'pino';
 import { oneAtATime, pause, untilTick } from '../host/timers.ts';
@@ -21,6 +22,8 @@ export class ServiceWatch {
   readonly #heard = new AbortController();
   readonly #startedAtMs = performance.now();
   readonly #inOrder = oneAtATime();
+  /** The services whose start at boot has not been judged. */
+  readonly #unsettled = new Set<ManagedService>();
   #firstBans: readonly StartBan[] | null = null;
 
   constructor(stateDir: string, log: Logger) {
@@ -47,27 +50,33 @@ export class ServiceWatch {
     return signal.aborted;
   };
 
+  /** A validator that has started at boot may be a second signer until the control plane has answered. */
+  readonly isAnswerUrgent = (): boolean =>
+    performance.now() - this.#startedAtMs < BOOT_WINDOW_MS && [...this.#unsettled].some((one) => one.isValidator);
+
   /** Call it before any other work is queued, so that a second signer's stop does not wait for a download. */
   checkBoot(service: ManagedService, inTurn: InTurn): Promise<void> {
+    this.#unsettled.add(service);
     return inTurn(async () => {
       // The intent of an older agent is in records that have yet to be resumed.
       if (service.parts.intent.read() === null) return;
-      if (!(await this.#settleBoot(service)) && service.isValidator && (await this.firstContact()))
+      await this.#settleBoot(service);
+      if (this.#unsettled.has(service) && service.isValidator && (await this.firstContact()))
         await this.#settleBoot(service);
     }).catch((err: unknown) => this.#couldNotCheck(service, err));
   }
 
   /** Runs until the signal aborts. */
   async follow(service: ManagedService, inTurn: InTurn, signal: AbortSignal): Promise<void> {
-    let isBootSettled = false;
     const look = async (): Promise<void> => {
       if (signal.aborted) return;
-      isBootSettled ||= await this.#settleBoot(service);
+      if (this.#unsettled.has(service)) await this.#settleBoot(service);
       await followService(service);
     };
     for (let polls = 0; !signal.aborted; polls++) {
       try {
-        const isQuiet = isBootSettled && service.ban === null && service.parts.intent.read()?.state === 'run';
+        const isQuiet =
+          !this.#unsettled.has(service) && service.ban === null && service.parts.intent.read()?.state === 'run';
         if (!isQuiet || polls % QUIET_POLLS === 0) await inTurn(look);
       } catch (err) {
         this.#couldNotCheck(service, err);
@@ -76,13 +85,13 @@ export class ServiceWatch {
     }
   }
 
-  async #settleBoot(service: ManagedService): Promise<boolean> {
+  async #settleBoot(service: ManagedService): Promise<void> {
     const verdict = await checkBootStart(service, this.#firstBans);
     if (verdict === 'stop') {
       const fields = { component: service.parts.binaryName, holder: (await service.stored()).detail };
       this.#log.warn(fields, 'stopped a node that started at boot, because another node has loaded its validator key');
     }
-    return verdict !== 'wait';
+    if (verdict !== 'wait') this.#unsettled.delete(service);
   }
 
   #couldNotCheck({ parts }: ManagedService, err: unknown): void {

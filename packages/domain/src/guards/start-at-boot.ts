@@ -2,7 +2,7 @@
  * A node that has run for longer has either been joined by a second signer already or is the only one. The control
  * plane may also have missed a failover in that time, so its word no longer stops the node.
  */
-const BOOT_WINDOW_MS = 600_000;
+export const BOOT_WINDOW_MS = 600_000;
 
 /** What is known about a service after its host has booted. */
 export interface BootObservation {
