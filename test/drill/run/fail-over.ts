@@ -24,10 +24,7 @@ export async function promoteStandby(run: Run): Promise<number> {
   const { runtime, host } = run.fleet;
   const end = run.declare('rekeyed', 'standby');
   await host('standby').sh(runtime.stop);
-  for (const path of FILES.map((file) => `${FORKD_ON_HOST.home}/${file}`)) {
-    await host('standby').writeFile('/srv/copied', readFileSync(join(host('validator').root, path)), 0o600);
-    await host('standby').sh(`cat /srv/copied >${path}`);
-  }
+  await copyKey(run);
   await run.wait(15); // a person is no script
   const { code } = await host('standby').exec('sh', '-c', runtime.start);
   const force = ['hoodcloud-agent', 'start-node', 'forkd', '--force'];
@@ -35,4 +32,11 @@ export async function promoteStandby(run: Run): Promise<number> {
   await run.sees(20, ({ nodes }) => nodes.standby?.loadedKey === run.history.validatorKey);
   end();
   return exitCode;
+}
+
+export async function copyKey({ fleet: { host } }: Run): Promise<void> {
+  for (const path of FILES.map((file) => `${FORKD_ON_HOST.home}/${file}`)) {
+    await host('standby').writeFile('/srv/copied', readFileSync(join(host('validator').root, path)), 0o600);
+    await host('standby').sh(`cat /srv/copied >${path}`);
+  }
 }

@@ -13,8 +13,12 @@ import { ServiceWatch } from './service-watch.ts';
 import { startService } from './start-service.ts';
 
 const THIS_BOOT = await bootId();
+const BUDGETS = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
 const NO_BAN = { validator: true, bans: [] };
-const banBy = (holderRuns) => ({ validator: true, bans: [{ binaryName: 'node', holder: 'standby', holderRuns }] });
+const banBy = (holderRuns, holderSeenMsAgo = 0) => ({
+  validator: true,
+  bans: [{ binaryName: 'node', holder: 'standby', holderRuns, holderSeenMsAgo }],
+});
 
 /** A validator that its host has started at boot, before the agent. */
 async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
@@ -145,6 +149,46 @@ it("a node's first reboot after it has joined is checked", async () => {
   await vi.waitFor(async () => expect((await service.stored()).bootId).toBe(THIS_BOOT), 10_000);
 });
 
+describe.each([
+  [
+    'start-node',
+    ({ service }) =>
+      startService(service, { purpose: 'by_hand', force: true, wanted: null, budgets: BUDGETS, onProgress: vi.fn() }),
+  ],
+  [
+    'its service manager',
+    ({ host, agent }) => {
+      Object.assign(host, { wanted: true }).spawn();
+      return agent.watch();
+    },
+  ],
+])('a node that was started by %s while the control plane was away, and was then rebooted,', (_, start) => {
+  it.each([
+    ['keeps running if the other node was last seen before that', 60_000, true],
+    ['is stopped if the other node was seen after that', 0, false],
+  ])('%s', async (_, seenMsAgo, runs) => {
+    const scene = await booted({ intent: { bootId: THIS_BOOT } });
+    const { host, service, stop, hear, startAgent } = scene;
+    stop();
+    await start(scene);
+    await service.parts.intent.write({ ...(await service.stored()), bootId: 'earlier' });
+    await sleep(100);
+    const started = startAgent();
+    hear(banBy(true, seenMsAgo));
+    await started;
+    expect(host.process !== null).toBe(runs);
+  });
+});
+
+it('a start at boot does not count as a takeover while the control plane is away', async () => {
+  const { agent, host, hear, startAgent } = await booted({ intent: { state: 'stopped' } });
+  await agent.watch();
+  const started = startAgent();
+  hear(banBy(true, 60_000));
+  await started;
+  expect(host.process).toBeNull();
+});
+
 describe('a banned node keeps running if', () => {
   it.each([
     ['only its agent has restarted', { intent: { bootId: THIS_BOOT } }],
@@ -162,8 +206,13 @@ describe('a banned node keeps running if', () => {
   it('a person has started it with --force before the agent was up', async () => {
     const { host, service, stop, hear, startAgent } = await booted();
     stop();
-    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
-    await startService(service, { purpose: 'by_hand', force: true, wanted: null, budgets, onProgress: vi.fn() });
+    await startService(service, {
+      purpose: 'by_hand',
+      force: true,
+      wanted: null,
+      budgets: BUDGETS,
+      onProgress: vi.fn(),
+    });
     hear(banBy(false));
     await startAgent();
     expect(host.process).not.toBeNull();

@@ -1,26 +1,35 @@
 import { withState } from '@hoodcloud/domain/guards/run-intent';
-import { bootVerdict } from '@hoodcloud/domain/guards/start-at-boot';
+import { bootVerdict, isOutdated } from '@hoodcloud/domain/guards/start-at-boot';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { ageMs, bootId } from '../host/process-table.ts';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { keepDown } from './keep-down.ts';
 import type { ManagedService } from './managed-service.ts';
 
+export interface KnownBans {
+  /**
+   * Those of the control plane's first answer, or null before that. Later answers do not do, because the node may have
+   * loaded the key by then and count as its owner.
+   */
+  readonly firstBans: readonly StartBan[] | null;
+  readonly storedBan: StartBan | null;
+}
+
 /**
  * Stops a service that its host has started at boot although another node has taken over its key. It decides once for
  * each boot.
- * @param firstBans those of the control plane's first answer, or null before that. Later answers do not do, because the
- *   node may have loaded the key by then and count as its owner.
  * @returns `wait` if it must be called again
  */
 export async function checkBootStart(
   service: ManagedService,
-  firstBans: readonly StartBan[] | null,
+  { firstBans, storedBan }: KnownBans,
 ): Promise<ReturnType<typeof bootVerdict>> {
   const { binaryName, runtime, intent, now } = service.parts;
   const [stored, boot] = [await service.stored(), await bootId()];
   if (!service.canStayDown || stored.bootId === boot) return 'leave';
-  const ban = firstBans?.find((one) => one.binaryName === binaryName) ?? service.ban;
+  const ban = firstBans
+    ? firstBans.find((one) => one.binaryName === binaryName && !isOutdated(one, stored))
+    : storedBan;
   const holder = ban?.holder ?? (stored.state === 'duplicate_key' ? stored.detail : undefined);
   const status = await runtime.status();
   const { mainPid: pid, mainPidStartedAt: startedAt } = status;

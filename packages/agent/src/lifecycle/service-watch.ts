@@ -12,6 +12,10 @@ const POLL_MS = 2_000;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
 const QUIET_POLLS = 15;
 
+interface HeardRules extends StartRules {
+  readonly bans: readonly (StartBan & { readonly holderSeenMsAgo?: number })[];
+}
+
 /** Keeps a look apart from the component's attempts. */
 type InTurn = (work: () => Promise<void>) => Promise<void>;
 
@@ -32,15 +36,14 @@ export class ServiceWatch {
   }
 
   /** @param rules absent from a control plane before 0.4.0, which would never lift a ban */
-  onRules({ validator, bans, checkedKeys = [] }: StartRules = { validator: false, bans: [] }): void {
+  onRules({ validator, bans, checkedKeys = [] }: HeardRules = { validator: false, bans: [] }): void {
     const plain = bans.map(({ binaryName, holder, holderRuns }) => ({ binaryName, holder, holderRuns }));
-    this.#inOrder(() => rulesFile(this.#stateDir).write({ validator, bans: plain, checkedKeys })).then(
-      () => {
-        this.#firstBans ??= plain;
-        this.#heard.abort();
-      },
-      (err: unknown) => this.#log.error({ err }, 'the start rules could not be stored'),
-    );
+    const timed = bans.map((ban) => ({ ...ban, holderSeenAt: Date.now() - (ban.holderSeenMsAgo ?? 0) }));
+    this.#inOrder(async () => {
+      await rulesFile(this.#stateDir).write({ validator, bans: plain, checkedKeys });
+      this.#firstBans ??= timed;
+      this.#heard.abort();
+    }).catch((err: unknown) => this.#log.error({ err }, 'the start rules could not be stored'));
   }
 
   readonly firstContact = async (): Promise<boolean> => {
@@ -86,7 +89,9 @@ export class ServiceWatch {
   }
 
   async #settleBoot(service: ManagedService): Promise<void> {
-    const verdict = await checkBootStart(service, this.#firstBans);
+    // In order, so that a ban of the first answer is not taken for one from before the boot.
+    const known = await this.#inOrder(async () => ({ firstBans: this.#firstBans, storedBan: service.ban }));
+    const verdict = await checkBootStart(service, known);
     if (verdict === 'stop') {
       const fields = { component: service.parts.binaryName, holder: (await service.stored()).detail };
       this.#log.warn(fields, 'stopped a node that started at boot, because another node has loaded its validator key');

@@ -158,9 +158,11 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
   }
   await service.forgetBan();
   const { asksUntilMs } = await service.stored();
+  const sinceMs = service.parts.now();
   await service.parts.intent.write({
     state: 'restart',
-    sinceMs: service.parts.now(),
+    sinceMs,
+    startedAtMs: sinceMs,
     asksUntilMs,
     bootId: await bootId(),
   });

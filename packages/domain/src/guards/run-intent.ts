@@ -18,7 +18,9 @@ export interface RunIntent {
   readonly asksUntilMs?: number | undefined;
   /** The last boot of the host whose start of the service has been checked. */
   readonly bootId?: string | undefined;
-  /** When the agent stopped it after such a start, which may have signed. It lasts as long as `state`. */
+  /** When its last process began, unless that was a start at boot which has not been accepted. */
+  readonly startedAtMs?: number | undefined;
+  /** When the agent stopped it after a start at boot, which may have signed. It lasts as long as `state`. */
   readonly stoppedAtBootMs?: number | undefined;
 }
 

@@ -4,6 +4,8 @@ export interface StartBan {
   readonly holder: string;
   /** False if it has crashed or its agent is offline. A person can then know better, but no automatic start can. */
   readonly holderRuns: boolean;
+  /** Epoch milliseconds at which it was last seen with the key. A host does not store it. */
+  readonly holderSeenAt?: number;
 }
 
 /** What only the control plane knows about starting a node. */
@@ -54,7 +56,9 @@ export function startBanOf(own: KeyHolder, holders: readonly KeyHolder[]): Start
       (signs(other) || (other.state !== 'stopped' && other.loadedAt > own.loadedAt && !signs(own))),
   );
   const rival = rivals.find(runs) ?? rivals[0];
-  return rival ? { binaryName: own.binaryName, holder: rival.name, holderRuns: runs(rival) } : null;
+  return rival
+    ? { binaryName: own.binaryName, holder: rival.name, holderRuns: runs(rival), holderSeenAt: rival.loadedAt }
+    : null;
 }
 
 /** A person is starting this node. */

@@ -68,7 +68,10 @@ export class StartRulesRelay {
   #rulesOf(nodeId: string, validator: boolean): StartRules {
     return create(StartRulesSchema, {
       validator,
-      bans: this.#bans.get(nodeId) ?? [],
+      bans: (this.#bans.get(nodeId) ?? []).map((ban) => ({
+        ...ban,
+        holderSeenMsAgo: Date.now() - (ban.holderSeenAt ?? 0),
+      })),
       checkedKeys: this.#checked.get(nodeId) ?? [],
     });
   }

@@ -829,6 +829,13 @@ export declare type StartBan = Message<"hoodcloud.agent.v1.StartBan"> & {
    * @generated from field: bool holder_runs = 3;
    */
   holderRuns: boolean;
+
+  /**
+   * How long ago it was last seen with the key. An age, so that the two clocks need not agree.
+   *
+   * @generated from field: double holder_seen_ms_ago = 4;
+   */
+  holderSeenMsAgo: number;
 };
 
 /**
