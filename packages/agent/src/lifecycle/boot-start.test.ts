@@ -28,12 +28,15 @@ async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
   const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
   host.shows = { ...host.shows, mainPidStartedAt: (uptimeMs - runsForMs) / 10, ...shows };
   await service.parts.intent.write({ state: 'run', sinceMs: 0, wasEnabled: true, bootId: 'earlier', ...intent });
-  const watch = new ServiceWatch(agent.stateDir, pino({ level: 'silent' }));
+  const errors = [];
+  const log = pino({ level: 'error' }, { write: (line) => errors.push(JSON.parse(line)) });
+  const watch = new ServiceWatch(agent.stateDir, log);
   const inTurn = oneAtATime();
   return {
     ...scene,
     service,
     watch,
+    errors,
     hear: (rules) => watch.onRules(rules),
     /** Resolves when the component's queue is free for other work. */
     startAgent: () => watch.checkBoot(service, inTurn),
@@ -102,6 +105,20 @@ describe('a validator that its host has started at boot', () => {
     expect(host.process).not.toBeNull();
     follow();
     await vi.waitFor(() => expect(host.process).toBeNull(), 10_000);
+  });
+
+  it.each(['hold', 'stop'])('is stopped although the first %s fails, which is logged as an error', async (call) => {
+    const { host, service, errors, hear, startAgent, follow } = await booted({ runsForMs: 2_000 });
+    vi.spyOn(service.parts.runtime, call).mockRejectedValueOnce(new Error('Docker did not answer'));
+    hear(banBy(true));
+    await startAgent();
+    const { stoppedAtBootMs } = await service.stored();
+    expect(host.process).not.toBeNull();
+    follow();
+    await vi.waitFor(async () => expect((await service.stored()).bootId).toBe(THIS_BOOT), 10_000);
+    expect([host.process, host.held]).toEqual([null, true]);
+    expect(await service.stored(), 'one stop is one incident').toMatchObject({ stoppedAtBootMs });
+    expect(errors).toMatchObject([{ err: { message: 'Docker did not answer' } }]);
   });
 
   it('is stopped when the control plane answers late, also as a node of another type', async () => {
@@ -194,6 +211,10 @@ describe('a banned node keeps running if', () => {
     ['only its agent has restarted', { intent: { bootId: THIS_BOOT } }],
     ['its agent has not seen an earlier boot', { intent: { bootId: undefined } }],
     ['its unit is disabled, so that somebody has started it', { shows: { autostart: 'disabled' } }],
+    [
+      'somebody has started it after a stop at an earlier boot',
+      { intent: { state: 'duplicate_key', detail: 'standby', stoppedAtBootMs: 1 }, shows: { autostart: 'disabled' } },
+    ],
     ['it has been running for long', { runsForMs: 3_600_000 }],
     ['its validator client has not started', { shows: { companions: [{ unit: 'vc', wantedRunning: false }] } }],
   ])('%s', async (_, how) => {

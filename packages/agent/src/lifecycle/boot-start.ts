@@ -1,9 +1,10 @@
 import { withState } from '@hoodcloud/domain/guards/run-intent';
 import { bootVerdict, isOutdated } from '@hoodcloud/domain/guards/start-at-boot';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
-import { ageMs, bootId } from '../host/process-table.ts';
+import { bootId } from '../host/process-table.ts';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { keepDown } from './keep-down.ts';
+import { mainAgeMs } from './last-start.ts';
 import type { ManagedService } from './managed-service.ts';
 
 export interface KnownBans {
@@ -15,10 +16,18 @@ export interface KnownBans {
   readonly storedBan: StartBan | null;
 }
 
+/** A node that may be a second signer still runs. */
+export class StopFailed extends Error {
+  constructor(cause: unknown) {
+    super('could not stop a node that started at boot, although another node has loaded its validator key', { cause });
+  }
+}
+
 /**
  * Stops a service that its host has started at boot although another node has taken over its key. It decides once for
  * each boot.
  * @returns `wait` if it must be called again
+ * @throws StopFailed, and it must then be called again too
  */
 export async function checkBootStart(
   service: ManagedService,
@@ -32,19 +41,23 @@ export async function checkBootStart(
     : storedBan;
   const holder = ban?.holder ?? (stored.state === 'duplicate_key' ? stored.detail : undefined);
   const status = await runtime.status();
-  const { mainPid: pid, mainPidStartedAt: startedAt } = status;
+  const runsForMs = (await mainAgeMs(status)) ?? 0;
+  // The hold of a stop that has failed must not make the process look like a person's start.
+  const hasOutlivedStop = runsForMs > 0 && now() - runsForMs < (stored.stoppedAtBootMs ?? 0);
   const verdict = bootVerdict({
-    isStartedByHost: stored.bootId !== undefined && isStartedByHost(status),
-    runsForMs: pid === null || startedAt === null ? 0 : await ageMs({ pid, startedAt }),
+    isStartedByHost: hasOutlivedStop || (stored.bootId !== undefined && isStartedByHost(status)),
+    runsForMs,
     isBanned: holder !== undefined,
     hasHeard: firstBans !== null,
   });
   if (verdict === 'stop') {
     await intent.write({
       ...withState(await service.stored(), 'duplicate_key', now(), holder),
-      stoppedAtBootMs: now(),
+      stoppedAtBootMs: hasOutlivedStop ? stored.stoppedAtBootMs : now(),
     });
-    await keepDown(service);
+    await keepDown(service).catch((cause: unknown) => {
+      throw new StopFailed(cause);
+    });
   }
   if (verdict !== 'wait') await intent.write({ ...(await service.stored()), bootId: boot });
   return verdict;

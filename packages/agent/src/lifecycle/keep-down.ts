@@ -1,15 +1,13 @@
 import { type RunIntent, shouldRun } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
-import { ageMs, bootId } from '../host/process-table.ts';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
+import { recordStart } from './last-start.ts';
 import type { ManagedService } from './managed-service.ts';
 import { stopService } from './stop-service.ts';
 
 const STOP_MS = 60_000;
 const STABLE_MS = 10_000;
-/** Two readings of one process's age differ by less. */
-const SAME_START_MS = 1_000;
 
 /** Ends an attempt's hold without a start. The service stays held if its runtime could start it beside its key's holder. */
 export async function keepDown(service: ManagedService): Promise<void> {
@@ -42,16 +40,6 @@ export async function followService(service: ManagedService): Promise<void> {
   if (isMeantToRun(status) && !(await isCrashing(status, STABLE_MS))) return;
   if (shouldRun(intent)) await service.set('duplicate_key', ban.holder);
   if (status.state !== 'stopped' || needsFence(service, intent, status)) await keepDown(service);
-}
-
-/** After the next boot, this shows whether the node took its key over while the control plane was away. */
-async function recordStart(service: ManagedService, intent: RunIntent, status: RuntimeStatus): Promise<void> {
-  const { mainPid: pid, mainPidStartedAt: startedAt } = status;
-  // A restart by its restart policy is nobody's decision.
-  if (pid === null || startedAt === null || status.restarts > 0 || !service.canStayDown) return;
-  const startedAtMs = Math.round(service.parts.now() - (await ageMs({ pid, startedAt })));
-  if (startedAtMs < (intent.startedAtMs ?? 0) + SAME_START_MS || intent.bootId !== (await bootId())) return;
-  await service.parts.intent.write({ ...(await service.stored()), startedAtMs });
 }
 
 /** A standby that is not enabled needs no hold, and must start at once when its operator asks. */

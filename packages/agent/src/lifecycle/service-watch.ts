@@ -2,7 +2,7 @@ import { BOOT_WINDOW_MS } from '@hoodcloud/domain/guards/start-at-boot';
 import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
 import type { Logger } from 'pino';
 import { oneAtATime, pause, untilTick } from '../host/timers.ts';
-import { checkBootStart } from './boot-start.ts';
+import { checkBootStart, StopFailed } from './boot-start.ts';
 import { followService } from './keep-down.ts';
 import type { ManagedService } from './managed-service.ts';
 import { FIRST_CONTACT_MS } from './start-service.ts';
@@ -100,6 +100,8 @@ export class ServiceWatch {
   }
 
   #couldNotCheck({ parts }: ManagedService, err: unknown): void {
-    this.#log.debug({ err, component: parts.binaryName }, 'could not check whether the node is meant to run');
+    const component = parts.binaryName;
+    if (err instanceof StopFailed) this.#log.error({ err: err.cause, component }, err.message);
+    else this.#log.debug({ err, component }, 'could not check whether the node is meant to run');
   }
 }

@@ -47,7 +47,7 @@ function bootFindings(keys: SharedKeys, stops: ReadonlyMap<string, string>): Fin
   return keys.holders.flatMap(({ nodeId, binaryName, name }) => {
     const at = stops.get(`${nodeId} ${binaryName}`);
     if (at === undefined) return [];
-    const advice = `${name} started at boot with it, and may have signed before its agent stopped it. Check that one node signs, and whether the chain has recorded a double signature. Then disable the service on each other node and resolve this incident.`;
+    const advice = `${name} started at boot with it and may have signed, so its agent is stopping it. Check that exactly one node signs now, because none may be left, and whether the chain has recorded a double signature. Then disable the service on each other node and resolve this incident.`;
     const incident = incidentOf('duplicate_key', nodeId, whyOf(keys), advice, `${nodeId}:boot:${at}`);
     return [{ incident, acceptedAfter: new Date(0) }];
   });

@@ -20,7 +20,7 @@ export interface RunIntent {
   readonly bootId?: string | undefined;
   /** When its last process began, unless that was a start at boot which has not been accepted. */
   readonly startedAtMs?: number | undefined;
-  /** When the agent stopped it after a start at boot, which may have signed. It lasts as long as `state`. */
+  /** When the agent began to stop it after a start at boot, which may have signed. It lasts as long as `state`. */
   readonly stoppedAtBootMs?: number | undefined;
 }
 
