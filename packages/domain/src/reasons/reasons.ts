@@ -337,9 +337,8 @@ export function messageOf({ code, params }: Pick<Reason, 'code' | 'params'>): st
   const sentence = REASONS[code].sentence.replace(/\{, (\w+)\}/g, counted);
   return sentence.replace(/\{(\w+)(\?)?(?: (\w+)s)?\}/g, (_, name: string, optional?: string, noun?: string) => {
     // What a person has typed may lack the full stop that the next sentence needs.
-    if (code === 'canceled_by_operator' && name === 'detail' && params.detail && !/[.!?]$/.test(`${params.why}`))
-      return `. ${params.detail}`;
-    if (optional) return params[name] === undefined ? '' : ` ${params[name]}`;
+    const stop = sentence.includes(`{why}{${name}?}`) && !/[.!?]$/.test(`${params.why}`) ? '.' : '';
+    if (optional) return params[name] === undefined ? '' : `${stop} ${params[name]}`;
     const value = inWords(name, params[name] ?? '?');
     if (noun === undefined) return String(value);
     return `${value} ${noun}${value === 1 ? '' : 's'}`;
