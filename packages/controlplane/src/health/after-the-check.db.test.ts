@@ -86,6 +86,24 @@ it('a rollback that has passed its check has its count at once', async () => {
   expect(items[0].missed).toEqual({ count: 1, unit: 'block', at_least: false });
 });
 
+it('a validator that was left stopped is not said to have missed nothing', async () => {
+  const node = await aNode();
+  const { rollout_node_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
+  const row = fixture.db.updateTable('rollout_nodes').where('id', '=', rollout_node_id);
+  const missed = async () => {
+    await missedTurns(fixture.services).run(new Date());
+    return (await listNodeUpgrades(fixture.db, node.nodeId, { limit: 1 })).items[0].missed;
+  };
+  await node.report(signs('SSS'));
+  await row.set({ started_at: NOW }).execute();
+  await node.report(signs('SSSS'));
+  await row.set({ status: 'succeeded', left_stopped: true, ended_at: NOW }).execute();
+  expect(await missed()).toMatchObject({ at_least: true });
+  await node.report(signs('SSSSMMSS'));
+  await node.report(signs('SSSSMMSSSS'));
+  expect(await missed()).toEqual({ count: 2, unit: 'block', at_least: false });
+});
+
 it('an attempt soon after another is held to the older baseline, but counts only its own missed blocks', async () => {
   const node = await aNode();
   await node.report(signs('SSS'));

@@ -53,7 +53,7 @@ async function uncounted(db: Db, now: Date): Promise<EndedAttempt[]> {
   const { rows } = await sql<EndedAttempt>`
     select rn.id, rn.attempt_count as attempt,
            (rn.status = 'succeeded' or rn.status = 'rolled_back' and rn.attempt_direction = 'rollback')
-             and not o.skip_validation as "isChecked",
+             and not o.skip_validation and not rn.left_stopped as "isChecked",
            (select h.judged -> 'signing' from node_heartbeats h
              where h.node_id = rn.node_id and h.received_at <= rn.started_at
              order by h.received_at desc limit 1) as before,

@@ -75,11 +75,12 @@ it('takes many nodes through every step in the statements of one, each with its 
   const { rows } = await database.pool.query(
     `select r.node_id, r.status, r.downtime_ms, r.left_stopped, n.state, s.installed_checksum, s.config_hashes, v.expected_checksum
        from rollout_nodes r join nodes n on n.id = r.node_id join node_config_state s on s.node_id = n.id
-       left join health_validations v on v.rollout_node_id = r.id order by r.downtime_ms`,
+       left join health_validations v on v.rollout_node_id = r.id order by s.installed_checksum`,
   );
   expect(rows).toEqual(
     refs.map(({ nodeId }, index) => ({
-      ...{ node_id: nodeId, status: 'succeeded', state: 'syncing', downtime_ms: index, left_stopped: index === 3 },
+      ...{ node_id: nodeId, status: 'succeeded', state: 'syncing' },
+      ...(index === 3 ? { left_stopped: true, downtime_ms: null } : { left_stopped: false, downtime_ms: index }),
       ...{ installed_checksum: digest(index), config_hashes: { [`/etc/${index}`]: digest(index) } },
       expected_checksum: index === 3 ? null : digest(index),
     })),

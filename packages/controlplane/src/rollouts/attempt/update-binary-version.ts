@@ -75,7 +75,7 @@ async function recordResults(tx: Db, rollout: RolloutRow, answered: readonly Ans
     installed_checksum: ofEach((result) => result.installedChecksum || null),
     running_checksum: ofEach((result) => result.runningChecksum || null),
     left_stopped: sql<boolean>`${ofEach((result) => result.leftStopped)}::boolean`,
-    downtime_ms: sql<number>`${ofEach((result) => result.downtimeMs)}::bigint`,
+    downtime_ms: sql<number>`${ofEach((result) => (result.leftStopped ? null : result.downtimeMs))}::bigint`,
   };
   await transitionRolloutNodes(
     tx,
