@@ -84,6 +84,8 @@ export interface RolloutSaid {
   /** By node. One that passed and has failed since is `regressed`. */
   readonly nodes: Readonly<Record<string, string>>;
   readonly readyForFork: readonly string[];
+  /** The nodes that were left stopped, and are shown with a downtime of zero or with no missed block. */
+  readonly unharmed?: readonly string[];
 }
 
 export interface Notification {

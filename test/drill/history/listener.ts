@@ -51,6 +51,10 @@ async function newestRollout(api: Api): Promise<RolloutSaid | null> {
     status,
     nodes: Object.fromEntries(rows.map((row) => [row.node_name, row.regression ? 'regressed' : row.status])),
     readyForFork: fork?.nodes.filter(({ ready }) => ready).map(({ node_name }) => node_name) ?? [],
+    unharmed: rows
+      .filter(({ left_stopped }) => left_stopped)
+      .filter(({ downtime_ms, missed }) => downtime_ms === 0 || (missed?.count === 0 && !missed.at_least))
+      .map(({ node_name }) => node_name),
   };
 }
 

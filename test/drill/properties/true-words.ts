@@ -56,6 +56,12 @@ export const trueWords: Property = {
       'works, and counts as failed'
     );
   }),
+  'called-unharmed': aboutNodes(
+    ({ sample }, name, { process }) =>
+      process === null &&
+      sample.said?.rollout?.unharmed?.includes(name) &&
+      'is down, and is shown as having lost nothing',
+  ),
   'wrong-metrics': whileHeard({
     seconds: NOTICE_SECONDS,
     find: ({ sample: { said } }) => {
