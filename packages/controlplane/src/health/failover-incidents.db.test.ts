@@ -49,6 +49,16 @@ it('a validator that is stopped in its health check has an incident, unless a st
   expect([await isPaged(old), await isPaged(standby)]).toEqual([false, false]);
 });
 
+it('a validator whose host goes silent in the middle of its upgrade is paged for like any other', async () => {
+  const { standby } = await failedOver();
+  const categories = async () => (await standby.incidents(130)).map(({ category }) => category);
+  await standby.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await standby.report(STOPPED);
+  expect(await categories(), 'at the swap').not.toContain('validator_not_signing');
+  await standby.set({ last_heartbeat_at: new Date(0) });
+  expect(await categories()).toContain('validator_not_signing');
+});
+
 it('a second signer pages again, although the incident for the copied key is still open', async () => {
   const { old, open, withKey } = await failedOver();
   const [reminder] = await open();

@@ -138,8 +138,8 @@ function findingOf(
   return {
     incident: incidentOf('validator_not_signing', nodeId, why, advice, nodeId),
     lastsMs: isCertain ? NOT_SIGNING_MS : online && unit === 'epoch' ? UNKNOWN_EPOCHS_MS : UNKNOWN_MS,
-    // During an upgrade its health check judges it, and one that never signed here may still be syncing.
-    isExcused: inMaintenance || (!online && recovering) || (!isCertain && signedAt === null),
+    // An upgrade judges it as long as its agent reports, and one that never signed here may still be syncing.
+    isExcused: (online ? inMaintenance : recovering) || (!isCertain && signedAt === null),
   };
 }
 
