@@ -19,8 +19,14 @@ function playNext(campaign, result = 'passed') {
 it.each(['1', '2'])('covers every pair in half as many runs (seed %s)', (seed) => {
   const [campaign, pairs] = [exploring(seed), allPairs(catalog)];
   const covered = Array.from({ length: pairs.length / 2 }, () => playNext(campaign)).flatMap(pairsOf);
-  expect(new Set(covered)).toEqual(new Set(pairs));
+  expect(pairs.filter((pair) => !covered.includes(pair))).toEqual([]);
   expect(campaign.uncovered).toEqual([]);
+});
+
+it('plays a disturbance that is over before the operation with a patch only', () => {
+  const isWith = (name) => (pair) => pair.endsWith(` ${name}`);
+  expect(allPairs(catalog).filter(isWith('hasty-failover'))).toEqual(['patch hasty-failover']);
+  expect(allPairs(catalog).filter(isWith('failover'))).toHaveLength(catalog.operations.size);
 });
 
 it('goes on after an interruption as it would have', () => {

@@ -6,7 +6,9 @@ import { isAtSwap, momentsOf, RUNTIMES, TARGETS } from './catalog.ts';
 /** Each operation with each release and each disturbance that can meet it. */
 export function allPairs({ operations, disturbances }: Catalog): string[] {
   return [...operations].flatMap(([name, operation]) => {
-    const meeting = [...disturbances].filter(([, one]) => momentsOf(operation, one).length > 0).map(([key]) => key);
+    const meeting = [...disturbances]
+      .filter(([, one]) => (one.endsFirst ? name === 'patch' : momentsOf(operation, one).length > 0))
+      .map(([key]) => key);
     return [...operation.releases, ...meeting].map((other) => `${name} ${other}`);
   });
 }
@@ -18,7 +20,9 @@ export function pairsOf({ operation, release, strikes }: Scenario): string[] {
 /** An order that depends only on the seed and the items. */
 export function shuffled<T extends string>(items: Iterable<T>, seed: string): T[] {
   const rank = (item: T): number => createHash('sha256').update(`${seed} ${item}`).digest().readUIntBE(0, 6);
-  return [...items].sort((one, other) => rank(one) - rank(other));
+  return Array.from(items, (item) => ({ item, rank: rank(item) }))
+    .sort((one, other) => one.rank - other.rank)
+    .map(({ item }) => item);
 }
 
 /**

@@ -5,6 +5,7 @@ import type { Disturbance } from '../run/scenario.ts';
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: 'host',
+  endsFirst: true,
   circumstances: [],
   seconds: 0,
   async begin(run) {

@@ -11,6 +11,7 @@ const STOP_SECONDS = 10;
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: 'host',
+  endsFirst: true,
   circumstances: [],
   seconds: 0,
   async begin(run) {
@@ -30,12 +31,8 @@ export const disturbance: Disturbance = {
     const endBoot = run.declare('second-signer');
     const endOutage = run.declare('blind');
     await server.host.must('systemctl', 'stop', 'hoodcloud-server');
-    const bootAt = run.now;
     await old.boot();
-    // The product may already have stopped it, so earlier samples count too.
-    await run.needs('the old validator to start', () =>
-      run.history.samples.some(({ at, nodes }) => at > bootAt && nodes.validator?.process),
-    );
+    await run.needs('the old validator to start', ({ nodes }) => nodes.validator?.process);
     await run.wait(40); // the usual back-off of an agent has grown long by then
     await server.host.must('systemctl', 'start', 'hoodcloud-server');
     await run.needs('the server to answer', ({ said }) => said);

@@ -32,6 +32,8 @@ export interface Disturbance extends Part {
   /** A run has at most one disturbance of each, because two would undo each other. */
   readonly hits: 'host' | 'server' | 'chain';
   readonly needsRollout?: true;
+  /** It is over before the operation begins, so one operation is enough for it. */
+  readonly endsFirst?: true;
   /** What the properties must allow for while it lasts. Of one that hits a host, they hold for that host only. */
   readonly circumstances: readonly Circumstance[];
   /** How long it lasts; by default until the operation is over. */
