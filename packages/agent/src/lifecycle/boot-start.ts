@@ -1,5 +1,5 @@
 import { withState } from '@hoodcloud/domain/guards/run-intent';
-import { bootVerdict, isOutdated } from '@hoodcloud/domain/guards/start-at-boot';
+import { bootVerdict } from '@hoodcloud/domain/guards/start-at-boot';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { bootId } from '../host/process-table.ts';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
@@ -36,9 +36,7 @@ export async function checkBootStart(
   const { binaryName, runtime, intent, now } = service.parts;
   const [stored, boot] = [await service.stored(), await bootId()];
   if (!service.canStayDown || stored.bootId === boot) return 'leave';
-  const ban = firstBans
-    ? firstBans.find((one) => one.binaryName === binaryName && !isOutdated(one, stored))
-    : storedBan;
+  const ban = (firstBans ?? [storedBan]).find((one) => one?.binaryName === binaryName && !one.isOutdated);
   const holder = ban?.holder ?? (stored.state === 'duplicate_key' ? stored.detail : undefined);
   const status = await runtime.status();
   const runsForMs = (await mainAgeMs(status)) ?? 0;

@@ -11,8 +11,11 @@ export async function mainAgeMs({ mainPid: pid, mainPidStartedAt: startedAt }: R
   return pid === null || startedAt === null ? null : ageMs({ pid, startedAt });
 }
 
-/** After the next boot, this shows whether the node took its key over while the control plane was away. */
+/** This shows whether the node has taken its key over without the control plane seeing it. */
 export async function recordStart(service: ManagedService, intent: RunIntent, status: RuntimeStatus): Promise<void> {
+  // A start with another key is no takeover.
+  if (service.ban !== null && (await service.hasNewKey().catch(() => true)))
+    return void (await service.parts.intent.write({ ...(await service.stored()), startedAtMs: undefined }));
   // A restart by its restart policy is nobody's decision.
   const age = status.restarts === 0 && service.canStayDown ? await mainAgeMs(status) : null;
   if (age === null) return;

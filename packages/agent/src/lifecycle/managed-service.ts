@@ -1,3 +1,4 @@
+import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import {
   isOpenToObservation,
   observedIntent,
@@ -98,6 +99,11 @@ export class ManagedService {
 
   get ban(): StartBan | null {
     return this.parts.rules.read()?.bans.find(({ binaryName }) => binaryName === this.parts.binaryName) ?? null;
+  }
+
+  banFor(purpose: Purpose): StartBan | null {
+    const { ban } = this;
+    return applies(ban?.isOutdated ? 'earlier_signer' : 'duplicate_key', purpose) ? ban : null;
   }
 
   /** No ban covers such a key, because nobody has seen this node with it. */

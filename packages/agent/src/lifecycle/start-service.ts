@@ -111,7 +111,7 @@ async function startCheckOf({ parts: { keys } }: ManagedService, request: StartR
 async function mayStart(service: ManagedService, purpose: Purpose): Promise<boolean> {
   if (!shouldRun(await service.current())) return false;
   if (!applies('duplicate_key', purpose)) return true;
-  const { ban, parts } = service;
+  const [ban, { parts }] = [service.banFor(purpose), service];
   if (ban !== null) {
     await service.set('duplicate_key', ban.holder);
     return false;

@@ -88,7 +88,7 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: S
 
 /** Why a node that is stopped now would not be started again; null if it would. Changes nothing. */
 export async function whyStaysDown(service: ManagedService, kind: StopOccasion['kind']): Promise<string | null> {
-  const { ban, isValidator } = service;
+  const [ban, { isValidator }] = [service.banFor(kind === 'halt' ? 'arming' : 'upgrade'), service];
   if (ban !== null) return whyDown({ state: 'duplicate_key', detail: ban.holder });
   const { intent, status } = await service.peek();
   const isDisabledValidator = isValidator && isFailedAndDisabled(status);

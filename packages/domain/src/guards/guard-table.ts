@@ -59,6 +59,7 @@ const GUARDS = {
   duty_checks:          [Y,       Y,     _,        Y,    _,    _,      _,       Y,           Y,               _,    _],
   run_intent:           [Y,       Y,     Y,        Y,    Y,    Y,      Y,       Y,           Y,               Y,    _],
   duplicate_key:        [Y,       Y,     Y,        Y,    Y,    Y,      Y,       Y,           Y,               Y,    Y],
+  earlier_signer:       [Y,       Y,     Y,        Y,    _,    _,      Y,       Y,           Y,               Y,    Y],
 } satisfies Record<string, Row>;
 
 export type StartGateName = keyof typeof GATES;

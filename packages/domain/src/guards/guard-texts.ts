@@ -45,4 +45,5 @@ export const GUARD_TEXTS: Readonly<Record<Guard, string>> = {
   duty_checks: 'Duty checks on the host pass',
   run_intent: 'Start: the node is meant to run',
   duplicate_key: 'Start: no other node uses its key',
+  earlier_signer: 'Start: the same, for a node that was last seen with the key before this one was started',
 };

@@ -1,6 +1,3 @@
-import type { RunIntent } from './run-intent.ts';
-import type { StartBan } from './start-ban.ts';
-
 /**
  * A node that has run for longer has either been joined by a second signer already or is the only one. The control
  * plane may also have missed a failover in that time, so its word no longer stops the node.
@@ -23,9 +20,4 @@ export function bootVerdict(seen: BootObservation): 'stop' | 'wait' | 'leave' {
   if (!seen.isStartedByHost || seen.runsForMs > BOOT_WINDOW_MS) return 'leave';
   if (seen.isBanned) return 'stop';
   return seen.hasHeard ? 'leave' : 'wait';
-}
-
-/** A node that was started after the key's holder was last seen has taken the key over, unknown to the control plane. */
-export function isOutdated({ holderSeenAt }: StartBan, { startedAtMs }: RunIntent): boolean {
-  return holderSeenAt !== undefined && startedAtMs !== undefined && startedAtMs > holderSeenAt;
 }

@@ -6,6 +6,18 @@ export interface StartBan {
   readonly holderRuns: boolean;
   /** Epoch milliseconds at which it was last seen with the key. A host does not store it. */
   readonly holderSeenAt?: number;
+  /** Only on a host: its node was started since then, so it has taken the key over, unknown to the control plane. */
+  readonly isOutdated?: true;
+}
+
+/** A ban as its host keeps it. The control plane repeats a ban until it has seen the node with the key. */
+export function banOnHost(
+  { binaryName, holder, holderRuns, holderSeenAt }: StartBan,
+  startedAtMs: number | undefined,
+): StartBan {
+  return holderSeenAt !== undefined && startedAtMs !== undefined && startedAtMs > holderSeenAt
+    ? { binaryName, holder, holderRuns: false, isOutdated: true }
+    : { binaryName, holder, holderRuns };
 }
 
 /** What only the control plane knows about starting a node. */
