@@ -76,9 +76,13 @@ export type TargetGroup = Awaited<ReturnType<typeof loadTargetGroups>>[number];
 
 function selectTargetRows(db: Db, spec: TargetChoice) {
   const { binary_name: binary } = spec;
+  // `offset 0` forces one lookup for each node. With stale statistics, a join would read the whole table for each.
+  const isOwn = sql<boolean>`node_id = n.id and binary_name = ${binary}`;
+  const component = db.selectFrom('node_components').selectAll().where(isOwn).offset(sql.lit(0));
+  const state = db.selectFrom('node_config_state').select('binary_version').where(isOwn).offset(sql.lit(0));
   return selectTargets(db, spec)
-    .leftJoin('node_components as c', (join) => join.onRef('c.node_id', '=', 'n.id').on('c.binary_name', '=', binary))
-    .leftJoin('node_config_state as s', (join) => join.onRef('s.node_id', '=', 'n.id').on('s.binary_name', '=', binary))
+    .leftJoinLateral(component.as('c'), (join) => join.onTrue())
+    .leftJoinLateral(state.as('s'), (join) => join.onTrue())
     .leftJoin('node_holds as h', (join) =>
       join.onRef('h.node_id', '=', 'n.id').on('h.kind', '=', 'pin').on('h.binary_name', '=', binary),
     )
