@@ -34,11 +34,11 @@ describe.skipIf(!hostsAvailable())('two nodes that share tmkms', () => {
     const key = await a.host.readFile(KEY_FILE);
     for (const { host } of [a, b]) {
       await runtime.stop(host);
-      // A key file that was left behind is not what a node with a remote signer signs with.
-      await host.writeFile(KEY_FILE, key);
       await host.sh(
         `sed -i 's|^priv_validator_laddr = .*|priv_validator_laddr = "tcp://${host.ip}:${SIGNER_PORT}"|' ${CONFIG}`,
       );
+      // A key file that was left behind is not what such a node signs with. Before that edit, it would be a duplicate.
+      await host.writeFile(KEY_FILE, key);
     }
     // tmkms starts without the signing state, so the chain first moves past what the key has signed.
     await chain.untilHeight(Math.max(...(await chain.heights())) + 2);
