@@ -18,8 +18,9 @@ function playNext(campaign, result = 'passed') {
 
 it.each(['1', '2'])('covers every pair in half as many runs (seed %s)', (seed) => {
   const [campaign, pairs] = [exploring(seed), allPairs(catalog)];
-  const covered = Array.from({ length: pairs.length / 2 }, () => playNext(campaign)).flatMap(pairsOf);
-  expect(pairs.filter((pair) => !covered.includes(pair))).toEqual([]);
+  const played = [];
+  while (campaign.uncovered.length > 0 && played.length < pairs.length / 2) played.push(playNext(campaign));
+  expect(new Set(played.flatMap(pairsOf))).toEqual(new Set(pairs));
   expect(campaign.uncovered).toEqual([]);
 });
 

@@ -32,7 +32,7 @@ export interface Disturbance extends Part {
   /** A run has at most one disturbance of each, because two would undo each other. */
   readonly hits: 'host' | 'server' | 'chain';
   readonly needsRollout?: true;
-  /** It is over before the operation begins, so one operation is enough for it. */
+  /** It is over before the operation begins, so one operation is enough. `failover` gives the others a failed-over fleet. */
   readonly endsFirst?: true;
   /** What the properties must allow for while it lasts. Of one that hits a host, they hold for that host only. */
   readonly circumstances: readonly Circumstance[];
