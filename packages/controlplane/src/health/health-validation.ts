@@ -15,6 +15,7 @@ import { loadOneWayData } from './load-one-way-data.ts';
 import { loadPeerHeights } from './load-witnesses.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
 import { recordBaselines } from './record-baselines.ts';
+import { afterUnseenTakeover } from './unseen-takeover.ts';
 import { inputOf } from './validation-input.ts';
 
 const INTERVAL_MS = 1_000;
@@ -80,9 +81,11 @@ async function evaluate(
   db: Database,
   validation: OpenValidation,
   chain: KnownChain | null,
-  input: HealthInput,
+  seen: HealthInput,
 ): Promise<HealthVerdict> {
-  const verdict = evaluateHealth(input);
+  const asSeen = evaluateHealth(seen);
+  const input = (await afterUnseenTakeover(db, validation, seen, asSeen)) ?? seen;
+  const verdict = input === seen ? asSeen : evaluateHealth(input);
   // Without a profile only the process is checked, which can fail a node but is not enough to pass it.
   if (verdict.kind === 'healthy' && chain === null) return { kind: 'stalled', reasons: [reason('profile_missing')] };
   if (verdict.kind !== 'failed') return verdict;

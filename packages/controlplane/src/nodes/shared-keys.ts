@@ -48,7 +48,8 @@ export const IS_IN_CHECK = sql`exists (
 /** Its runtime does not answer, so it may well run. */
 export const IS_UNREADABLE = sql`coalesce(starts_with(c.health_error, ${UNREADABLE}), false)`;
 
-async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
+/** Every component of these nodes, by node id and name. */
+export async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
   const { rows } = await sql<KeyHolder>`
     select n.id as "nodeId", n.name, c.binary_name as "binaryName",
            case when c.keys_loaded_at = c.updated_at then 'loaded'

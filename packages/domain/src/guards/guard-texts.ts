@@ -45,5 +45,6 @@ export const GUARD_TEXTS: Readonly<Record<Guard, string>> = {
   duty_checks: 'Duty checks on the host pass',
   run_intent: 'Start: the node is meant to run',
   duplicate_key: 'Start: no other node uses its key',
-  earlier_signer: 'Start: the same, for a node that was last seen with the key before this one was started',
+  earlier_signer:
+    'Start: no other node may have its key, even one that has been silent since this node was last started',
 };

@@ -39,7 +39,7 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
 }
 
 /** A validator in the active set must sign afterwards, unless it had long stopped. A short outage is no excuse. */
-function signingBaseline(reports: readonly Signing[]): SigningBaseline | null {
+export function signingBaseline(reports: readonly Signing[]): SigningBaseline | null {
   const last = reports.at(-1);
   if (last === undefined) return null;
   const { unit, lastTurn, turns, standing, signedAs } = last;
@@ -56,15 +56,6 @@ function signingBaseline(reports: readonly Signing[]): SigningBaseline | null {
     mustSign,
     wasSteady: mustSign && !missesMost(turns),
   };
-}
-
-/**
- * A standby may have taken over since its baseline, and must then go on signing with the key that it got.
- * @param latest the last report with keys before the attempt stopped the node
- */
-export function withTakeover(baseline: Baseline, latest: Signing | null): Baseline {
-  const hasTakenOver = baseline.signing?.standing === 'inactive' && latest?.standing === 'active';
-  return hasTakenOver ? { ...baseline, signing: signingBaseline([latest]) } : baseline;
 }
 
 /** A tie counts as true, because the stricter baseline is the safe one. */
