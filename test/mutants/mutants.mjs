@@ -25,6 +25,14 @@ export const MUTANTS = [
     test: `${DOMAIN}/rollout/gates/start-gates.test.ts`,
   },
   {
+    name: 'second-signer-counts-as-takeover',
+    guarantee: 'A standby that gains the key of a running validator fails its health check.',
+    file: `${CONTROL_PLANE}/health/unseen-takeover.ts`,
+    find: "if (takeover === 'second_signer') return null;",
+    replace: '',
+    test: `${CONTROL_PLANE}/health/unseen-takeover.db.test.ts`,
+  },
+  {
     name: 'old-signatures-count',
     guarantee: 'A validator passes only after its new process has signed.',
     file: `${DOMAIN}/health/health-verdict.ts`,
