@@ -1,3 +1,4 @@
+import { isUnaccountedFor } from '@hoodcloud/domain/guards/start-ban';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
@@ -11,7 +12,7 @@ import type { NewIncident } from '../incidents/open-incident.ts';
 import { IS_COVERED, IS_REPLACED } from '../nodes/down-as.ts';
 import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
-import { IS_IN_CHECK, loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
+import { IS_IN_CHECK, loadSharedKeys, type SharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 
 export const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
@@ -47,7 +48,8 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
       const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
       const findings: Finding[] = [];
       const suspects = await loadSuspects(db, now);
-      const bans = startBansOf(suspects.length > 0 ? await loadSharedKeys(db) : []);
+      const shared = suspects.length > 0 ? await loadSharedKeys(db) : [];
+      const bans = startBansOf(shared);
       for (const suspect of suspects) {
         for (const { keysLeft, ...loss } of keyLossOf(suspect)) {
           if (await wasAccepted(db, loss.incident, new Date(0))) await acceptKeyLoss(db, suspect.nodeId, keysLeft);
@@ -55,7 +57,8 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
         }
         if (!suspect.isInDoubt) continue;
         const acceptedAfter = suspect.signedAt ?? new Date(0);
-        const finding = { ...findingOf(suspect, recovering, bans.get(suspect.nodeId)?.[0]?.holder), acceptedAfter };
+        const rivals = { holder: bans.get(suspect.nodeId)?.[0]?.holder, silent: silentRivalOf(suspect, shared) };
+        const finding = { ...findingOf(suspect, recovering, rivals), acceptedAfter };
         // Whoever resolves the incident of a changed key says that the validator has moved away on purpose.
         if (hasLostKeys(suspect.signing) && (await wasAccepted(db, finding.incident, acceptedAfter))) {
           await forgetSigning(db, suspect.nodeId);
@@ -103,11 +106,25 @@ function keyLossOf({ nodeId, node, signing: { keyLoss, signedAs }, inMaintenance
   ];
 }
 
-/** @param holder the node that has loaded its key since */
+/** Other nodes with a validator's key. */
+interface Rivals {
+  /** It has loaded the key since. */
+  readonly holder: string | undefined;
+  /** It was not seen to stop. No ban names it once this node has loaded the key too, even for a moment at boot. */
+  readonly silent: string | undefined;
+}
+
+function silentRivalOf({ nodeId }: Suspect, shared: readonly SharedKeys[]): string | undefined {
+  return shared
+    .filter(({ holders }) => holders.some((one) => one.nodeId === nodeId))
+    .flatMap(({ holders }) => holders)
+    .find((one) => one.nodeId !== nodeId && isUnaccountedFor(one))?.name;
+}
+
 function findingOf(
   { nodeId, node, signing, signedAt, online, inMaintenance }: Suspect,
   recovering: boolean,
-  holder: string | undefined,
+  { holder, silent }: Rivals,
 ): Finding {
   const { status, missableBlocks, unit } = signing;
   if (status === 'jailed' || status === 'slashed') {
@@ -132,9 +149,11 @@ function findingOf(
     missableBlocks === null
       ? ''
       : `At the last reading it was ${turnCount(missableBlocks, 'block')} from being jailed. `;
+  const warning = (rival: string, has: string): string =>
+    `${rival} has ${has} key and may still be signing. Do not start ${node} until ${rival} is stopped for certain.`;
   const advice = holder
-    ? `${holder} has taken over its key and may still be signing. Do not start ${node} until ${holder} is stopped for certain.`
-    : `${left}Read its log. Do not start its key on another host until this one is stopped for certain.`;
+    ? warning(holder, 'taken over its')
+    : `${left}Read its log. ${silent ? warning(silent, 'the same') : 'Do not start its key on another host until this one is stopped for certain.'}`;
   return {
     incident: incidentOf('validator_not_signing', nodeId, why, advice, nodeId),
     lastsMs: isCertain ? NOT_SIGNING_MS : online && unit === 'epoch' ? UNKNOWN_EPOCHS_MS : UNKNOWN_MS,
