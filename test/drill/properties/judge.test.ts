@@ -51,6 +51,10 @@ const chain = (fields) => (sample) => Object.assign(sample, fields);
 const said = (fields) => (sample) => Object.assign(sample.said, fields);
 const rollout = (fields) => (sample) => Object.assign(sample.said.rollout, fields);
 const shownAs = (fields) => (sample) => Object.assign(sample.said.nodes.rpc, fields);
+const pagedWithKey = (summary) => (sample) => {
+  rpc({ ...DOWN, keyFile: 'AA 1' })(sample);
+  said({ incidents: [{ ...INCIDENT, category: 'validator_not_signing', summary }] })(sample);
+};
 
 /** The fault, what plants it in the samples and in the history, and what makes the same samples right. */
 const PLANTED = [
@@ -77,6 +81,7 @@ const PLANTED = [
   ['false-completion', rollout({ version: 'v1.0.2' }), notified('rollout_completed')],
   ['no-page', rpc(DOWN), notified('rollout_completed'), notified('incident_opened')],
   ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],
+  ['page-hides-the-signer', pagedWithKey('rpc is not signing.')],
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],
@@ -107,6 +112,10 @@ describe('the properties', () => {
     for (const sample of history.samples.filter(({ at }) => at >= openedAt))
       said({ incidents: [{ ...INCIDENT, category: 'duplicate_key' }] })(sample);
     expect(faultsOf(history).filter((fault) => fault.includes('signers'))).toEqual(faults);
+  });
+
+  it('accept a page for a stopped node that names the signer', () => {
+    expect(faultsOf(historyWith(pagedWithKey('validator has the same key.')))).not.toContain('page-hides-the-signer');
   });
 
   it('want a page also for two signers that were brief', () => {

@@ -39,6 +39,14 @@ export const truePages: Property = {
         : [['chain', `${signers.join(' and ')} have run with the validator's key, and no new incident says so`]];
     },
   }),
+  'page-hides-the-signer': whileHeard({
+    seconds: 0,
+    find: (now) =>
+      (now.sample.said?.incidents ?? []).flatMap((incident): Finding[] => {
+        const signer = hiddenSigner(now, incident);
+        return signer ? [[incident.id, `${signer} signs, and this page does not name it: ${incident.summary}`]] : [];
+      }),
+  }),
   'false-page': whileHeard({
     seconds: 0,
     find: (now) =>
@@ -57,6 +65,17 @@ export const truePages: Property = {
 
 function keyIncidents({ sample }: Instant): string[] {
   return (sample.said?.incidents ?? []).filter(({ category }) => category === 'duplicate_key').map(({ id }) => id);
+}
+
+/** Whoever is paged for a node with the key will want to start it, and must hear of a node that was known to sign. */
+function hiddenSigner(now: Instant, { id, category, node, summary }: Incident): string | undefined {
+  const hasKey = now.sample.nodes[node ?? '']?.keyFile?.startsWith(now.history.validatorKey);
+  const signer = now.signers.find((name) => name !== node);
+  if (category !== 'validator_not_signing' || !hasKey || !signer || summary.includes(`${signer} has `)) return;
+  for (let then: Instant | undefined = now; then?.signers.includes(signer); then = then.previous) {
+    const { said } = then.sample;
+    if (said?.nodes[signer]?.signing === 'signing' && !said.incidents.some((one) => one.id === id)) return signer;
+  }
 }
 
 function findings(now: Instant, text: string): Finding[] {
