@@ -13,7 +13,7 @@ export function signerWarning(
     return `${name} runs, and ${ban.holder} had the same validator key last and was not seen to stop. Make sure now that ${ban.holder} cannot sign, and stop this node if you cannot.`;
   if (shouldRun(intent) || status.held) return null;
   if (intent.state === 'duplicate_key' && ban === null)
-    return `${intent.detail} is no longer seen with the key, so nobody may be signing. If it is stopped and you want to sign here, run \`hoodcloud-agent start-node ${parts.binaryName}\`.`;
+    return `${intent.detail} is no longer seen with the key. Either it has stopped and nobody signs, or only its agent is silent and it still signs. Check on that host or on the chain. Only if it cannot sign, run \`hoodcloud-agent start-node ${parts.binaryName}\`.`;
   if (intent.state === 'stopped' && isValidator && status.autostart === 'enabled')
     return `${name} is still enabled, so a reboot may start it. Disable it before another node gets its validator key.`;
   return null;

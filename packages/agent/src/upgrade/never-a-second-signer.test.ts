@@ -116,7 +116,7 @@ describe('a person on the host is warned', () => {
     expect(await warningOf(agent)).toBeNull();
     await liftBan();
     await agent.watch();
-    expect(await warningOf(agent)).toContain('nobody may be signing');
+    expect(await warningOf(agent)).toMatch(/has stopped.*or only its agent is silent.*still signs/);
   });
 
   it('of a node that starts while the last one with its key is silent', async () => {
