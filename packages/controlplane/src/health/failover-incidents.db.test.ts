@@ -114,22 +114,29 @@ it('pages for a start beside a silent node also just after an outage of the cont
 });
 
 it.each([
-  ['has stayed down', []],
-  ['has loaded the key since, as at a boot', [signs('SS', { localKeys: { ids: ['AA'] } }), STOPPED]],
-])("warns against a start of an old validator that %s when its standby's agent is silent", async (_, reports) => {
-  const { old, standby } = await failedOver();
-  if (reports.length > 0) await silence(standby);
-  for (const report of reports) await old.report(report);
-  const silent = { state: 'down', last_heartbeat_at: new Date(0) };
-  const { name } = await fixture.db
-    .updateTable('nodes')
-    .set(silent)
-    .where('id', '=', standby.nodeId)
-    .returning('name')
-    .executeTakeFirstOrThrow();
-  const page = (await old.incidents()).find(({ category }) => category === 'validator_not_signing');
-  expect(page.summary).toMatch(new RegExp(`${name} has .* key and may still be signing. Do not start`));
-});
+  ['has stayed down', [], 'has taken over its key'],
+  [
+    'has loaded the key since, as at a boot',
+    [signs('SS', { localKeys: { ids: ['AA'] } }), STOPPED],
+    'has the same key',
+  ],
+])(
+  "warns against a start of an old validator that %s when its standby's agent is silent",
+  async (_, reports, words) => {
+    const { old, standby } = await failedOver();
+    if (reports.length > 0) await silence(standby);
+    for (const report of reports) await old.report(report);
+    const silent = { state: 'down', last_heartbeat_at: new Date(0) };
+    const { name } = await fixture.db
+      .updateTable('nodes')
+      .set(silent)
+      .where('id', '=', standby.nodeId)
+      .returning('name')
+      .executeTakeFirstOrThrow();
+    const page = (await old.incidents()).find(({ category }) => category === 'validator_not_signing');
+    expect(page.summary).toContain(`${name} ${words} and may still be signing. Do not start`);
+  },
+);
 
 it('after a failover only the copied key is an incident, which can be accepted while the old node is stopped', async () => {
   const { old, standby, open, withKey } = await failedOver();
