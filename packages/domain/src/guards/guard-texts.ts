@@ -46,5 +46,5 @@ export const GUARD_TEXTS: Readonly<Record<Guard, string>> = {
   run_intent: 'Start: the node is meant to run',
   duplicate_key: 'Start: no other node uses its key',
   earlier_signer:
-    'Start: no other node may have its key, even one that has been silent since this node was last started',
+    'Start: no other node may be running with its key, even one that has been silent since this node was last started',
 };
