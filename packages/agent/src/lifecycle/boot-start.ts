@@ -1,6 +1,6 @@
 import { withState } from '@hoodcloud/domain/guards/run-intent';
 import { bootVerdict } from '@hoodcloud/domain/guards/start-at-boot';
-import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
+import { banOnHost, type StartBan } from '@hoodcloud/domain/guards/start-ban';
 import { bootId } from '../host/process-table.ts';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { keepDown } from './keep-down.ts';
@@ -36,7 +36,9 @@ export async function checkBootStart(
   const { binaryName, runtime, intent, now } = service.parts;
   const [stored, boot] = [await service.stored(), await bootId()];
   if (!service.canStayDown || stored.bootId === boot) return 'leave';
-  const ban = (firstBans ?? [storedBan]).find((one) => one?.binaryName === binaryName && !one.isOutdated);
+  const ban = (firstBans ?? [storedBan]).find(
+    (one) => one?.binaryName === binaryName && !banOnHost(one, stored.startedAtMs).isOutdated,
+  );
   const holder = ban?.holder ?? (stored.state === 'duplicate_key' ? stored.detail : undefined);
   const status = await runtime.status();
   const runsForMs = (await mainAgeMs(status)) ?? 0;

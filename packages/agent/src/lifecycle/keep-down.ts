@@ -2,7 +2,6 @@ import { type RunIntent, shouldRun } from '@hoodcloud/domain/guards/run-intent';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
-import { recordStart } from './last-start.ts';
 import type { ManagedService } from './managed-service.ts';
 import { stopService } from './stop-service.ts';
 
@@ -27,7 +26,6 @@ export async function keepDown(service: ManagedService): Promise<void> {
 export async function followService(service: ManagedService): Promise<void> {
   const { intent, status } = await service.observe();
   const { ban } = service;
-  await recordStart(service, intent, status);
   if (intent.isFenced) {
     const wasStarted = status.state === 'running';
     const isRemoved = status.installedChecksum === null; // the release would create its container again

@@ -10,19 +10,21 @@ import { ServiceWatch } from './service-watch.ts';
 const { UPGRADE } = Operation;
 const silent = pino({ level: 'silent' });
 
-/** A person has started a standby. The control plane, which has not seen it with the key yet, repeats its ban. */
-async function bannedAfterItsStart({ holderRuns = false, holderSeenMsAgo = 20_000 } = {}) {
+/**
+ * A person has started a standby. The control plane, which has not seen it with the key yet, repeats its ban.
+ * @param wasBusy the agent saw neither the stop nor the start, as during a download
+ */
+async function bannedAfterItsStart({ holderRuns = false, holderSeenMsAgo = 20_000, wasBusy = false } = {}) {
   const scene = await validator();
   const { agent, host } = scene;
   const service = agent.service();
   const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
   host.shows = { ...host.shows, mainPidStartedAt: (uptimeMs - 5_000) / 10 };
-  await service.parts.intent.write({ state: 'stopped', sinceMs: 0, wasEnabled: true, bootId: await bootId() });
-  await agent.watch();
+  const state = wasBusy ? 'run' : 'stopped';
+  await service.parts.intent.write({ state, sinceMs: 0, wasEnabled: true, bootId: await bootId() });
+  if (!wasBusy) await agent.watch();
   const ban = { binaryName: 'node', holder: 'old', holderRuns, holderSeenMsAgo };
-  const watch = new ServiceWatch(agent.stateDir, silent);
-  const hear = () => watch.onRules({ validator: true, bans: [ban] });
-  hear();
+  new ServiceWatch(agent.stateDir, silent).onRules({ validator: true, bans: [ban] });
   await vi.waitFor(() => expect(service.ban).not.toBeNull());
 
   const reboot = async () => {
@@ -31,7 +33,7 @@ async function bannedAfterItsStart({ holderRuns = false, holderSeenMsAgo = 20_00
     vi.spyOn(next, 'firstContact').mockResolvedValue(false);
     await next.checkBoot(service, oneAtATime());
   };
-  return { ...scene, service, hear, reboot };
+  return { ...scene, reboot };
 }
 
 describe.each([
@@ -63,6 +65,32 @@ describe.each([
   });
 });
 
+describe.each([true, false])('a standby that took over while its agent was busy (holder runs: %s)', (holderRuns) => {
+  it('crosses a fork that comes before the next look at it', async () => {
+    const { agent } = await bannedAfterItsStart({ holderRuns, wasBusy: true });
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({ runningChecksum: agent.target });
+  });
+
+  it('crosses a later fork, at which it exits', async () => {
+    const { agent, fail } = await bannedAfterItsStart({ holderRuns, wasBusy: true });
+    await agent.watch();
+    fail();
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({ runningChecksum: agent.target });
+  });
+
+  it('keeps running after a reboot', async () => {
+    const { agent, host, reboot } = await bannedAfterItsStart({ holderRuns, wasBusy: true });
+    await agent.watch();
+    await reboot();
+    expect(host.process).not.toBeNull();
+  });
+
+  it('stays down at its fork if the other node was seen after its start', async () => {
+    const { agent } = await bannedAfterItsStart({ holderRuns, wasBusy: true, holderSeenMsAgo: 0 });
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject(STAYED_DOWN);
+  });
+});
+
 describe.each([true, false])(
   'a node that was started before the other was last seen (which runs: %s)',
   (holderRuns) => {
@@ -80,11 +108,9 @@ describe.each([true, false])(
 );
 
 it('a start with its own key is no takeover, so a standby that gets the key afterwards is stopped at boot', async () => {
-  const { agent, host, service, hear, reboot } = await bannedAfterItsStart();
+  const { agent, host, reboot } = await bannedAfterItsStart();
   agent.keys = { follow: async () => undefined, newKey: async () => 'AA' };
   await agent.watch();
-  hear();
-  await vi.waitFor(() => expect(service.ban.isOutdated).toBeUndefined());
   await reboot();
   expect(host.process).toBeNull();
 });

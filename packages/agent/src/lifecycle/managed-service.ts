@@ -8,7 +8,7 @@ import {
   shouldRun,
   withState,
 } from '@hoodcloud/domain/guards/run-intent';
-import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
+import { banOnHost, type StartBan, type StartRules } from '@hoodcloud/domain/guards/start-ban';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { isShuttingDown } from '../host/host-shutdown.ts';
 import {
@@ -18,6 +18,7 @@ import {
   ServiceMasked,
 } from '../runtime/contract/runtime-adapter.ts';
 import { safetyStopOf } from '../runtime/service/safety-stop.ts';
+import { lastStartMs } from './last-start.ts';
 import type { StateFile } from './state-file.ts';
 
 /** Nobody disables a service within this time of its stop and expects to be noticed, and a second look is downtime. */
@@ -98,7 +99,9 @@ export class ManagedService {
   }
 
   get ban(): StartBan | null {
-    return this.parts.rules.read()?.bans.find(({ binaryName }) => binaryName === this.parts.binaryName) ?? null;
+    const { rules, intent, binaryName } = this.parts;
+    const ban = rules.read()?.bans.find((one) => one.binaryName === binaryName);
+    return ban ? banOnHost(ban, intent.read()?.startedAtMs) : null;
   }
 
   banFor(purpose: Purpose): StartBan | null {
@@ -145,8 +148,9 @@ export class ManagedService {
     const status = await this.parts.runtime.status();
     await this.parts.keys?.follow(status);
     const seen = await this.#interpret(status, await this.stored(), hasFailed);
+    const startedAtMs = await this.#lastStartMs(status);
     // Read again, because `stop-node` may have written it meanwhile.
-    return { intent: observedIntent(await this.stored(), seen, this.parts.now()), status };
+    return { intent: { ...observedIntent(await this.stored(), seen, this.parts.now()), startedAtMs }, status };
   }
 
   /** Like `peek`, and stores the result. */
@@ -168,6 +172,13 @@ export class ManagedService {
   async current(): Promise<RunIntent> {
     const isFresh = Math.abs(this.parts.now() - this.#observedAtMs) < FRESH_MS;
     return isFresh ? this.stored() : (await this.observe()).intent;
+  }
+
+  /** This shows whether the node has taken its key over without the control plane seeing it. */
+  async #lastStartMs(status: RuntimeStatus): Promise<number | undefined> {
+    // A start with another key is no takeover.
+    const hasOtherKey = this.ban !== null && (await this.hasNewKey().catch(() => true));
+    return hasOtherKey || !this.canStayDown ? undefined : lastStartMs(await this.stored(), status, this.parts.now);
   }
 
   async #interpret(status: RuntimeStatus, intent: RunIntent, hasFailed: boolean): Promise<ServiceObservation> {

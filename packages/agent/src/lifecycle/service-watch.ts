@@ -1,12 +1,12 @@
 import { BOOT_WINDOW_MS } from '@hoodcloud/domain/guards/start-at-boot';
-import { banOnHost, type StartBan, type StartRules } from '@hoodcloud/domain/guards/start-ban';
+import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
 import type { Logger } from 'pino';
 import { oneAtATime, pause, untilTick } from '../host/timers.ts';
 import { checkBootStart, StopFailed } from './boot-start.ts';
 import { followService } from './keep-down.ts';
 import type { ManagedService } from './managed-service.ts';
 import { FIRST_CONTACT_MS } from './start-service.ts';
-import { intentFile, rulesFile } from './state-file.ts';
+import { rulesFile } from './state-file.ts';
 
 const POLL_MS = 2_000;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
@@ -37,9 +37,12 @@ export class ServiceWatch {
 
   /** @param rules absent from a control plane before 0.4.0, which would never lift a ban */
   onRules({ validator, bans, checkedKeys = [] }: HeardRules = { validator: false, bans: [] }): void {
-    const timed = bans.map((ban) => ({ ...ban, holderSeenAt: Date.now() - (ban.holderSeenMsAgo ?? 0) }));
+    const kept = bans.map(({ binaryName, holder, holderRuns, holderSeenMsAgo = 0 }) => ({
+      ...{ binaryName, holder, holderRuns },
+      // In whole seconds, so that the delay of a repetition does not rewrite the file.
+      holderSeenAt: Math.ceil((Date.now() - holderSeenMsAgo) / 1000) * 1000,
+    }));
     this.#inOrder(async () => {
-      const kept = timed.map((ban) => banOnHost(ban, intentFile(this.#stateDir, ban.binaryName).read()?.startedAtMs));
       await rulesFile(this.#stateDir).write({ validator, bans: kept, checkedKeys });
       this.#firstBans ??= kept;
       this.#heard.abort();

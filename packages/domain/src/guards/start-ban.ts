@@ -4,20 +4,19 @@ export interface StartBan {
   readonly holder: string;
   /** False if it has crashed or its agent is offline. A person can then know better, but no automatic start can. */
   readonly holderRuns: boolean;
-  /** Epoch milliseconds at which it was last seen with the key. A host does not store it. */
+  /** Epoch milliseconds at which it was last seen with the key. A host stores it by its own clock. */
   readonly holderSeenAt?: number;
   /** Only on a host: its node was started since then, so it has taken the key over, unknown to the control plane. */
   readonly isOutdated?: true;
 }
 
-/** A ban as its host keeps it. The control plane repeats a ban until it has seen the node with the key. */
-export function banOnHost(
-  { binaryName, holder, holderRuns, holderSeenAt }: StartBan,
-  startedAtMs: number | undefined,
-): StartBan {
-  return holderSeenAt !== undefined && startedAtMs !== undefined && startedAtMs > holderSeenAt
-    ? { binaryName, holder, holderRuns: false, isOutdated: true }
-    : { binaryName, holder, holderRuns };
+/**
+ * What a ban means to its host, given its node's last start. The control plane repeats a ban until it has seen the node
+ * with the key, and the host may notice that start only after the last repetition.
+ */
+export function banOnHost(ban: StartBan, startedAtMs: number | undefined): StartBan {
+  const isOutdated = ban.holderSeenAt !== undefined && startedAtMs !== undefined && startedAtMs > ban.holderSeenAt;
+  return isOutdated ? { ...ban, holderRuns: false, isOutdated } : ban;
 }
 
 /** What only the control plane knows about starting a node. */
