@@ -109,6 +109,11 @@ export class CrashHost {
     return operations.length > 0 && operations.every(({ result }) => result !== null);
   }
 
+  /** The agent records an acknowledgement only after it has answered every copy of the command that it had queued. */
+  async hasRecordedAck(attemptId: string): Promise<boolean> {
+    return Object.values((await this.#record(attemptId)).operations).every(({ acknowledged }) => acknowledged);
+  }
+
   /** Something keeps the service from starting by itself. */
   async isHeld(): Promise<boolean> {
     if (this.#adapter !== 'docker') return (await this.leftovers()).some((path) => /\/hold(\/|$)/.test(path));

@@ -170,6 +170,9 @@ export class CrashLane {
     });
     let reported = await this.#result(harmed.commandId);
     if (reported === 'failed_rollback') reported += `, then ${await this.#lateResult(harmed.commandId)}`;
+    // A restarted agent may get the command again, and would repeat it once the next cell has deleted its record.
+    if (cell.fault === 'agent_killed' || cell.fault === 'power_lost')
+      await until('the acknowledgement', () => this.#crash.hasRecordedAck(harmed.attemptId));
     await this.#endRow(harmed.rolloutNodeId);
     const isNew = reported === 'completed' && cell.release === 'good';
     this.#installed = isNew ? to : from;
