@@ -53,7 +53,8 @@ superpid() { alive "$H/super.pid"; }
 inside() {
   local p
   p=$(initpid) || die "host '$NAME' is not running"
-  exec nsenter -t "$p" -m -u -i -n -p -C -- env -i PATH=$HPATH HOME=/root USER=root LANG=C.UTF-8 TERM=dumb "$@"
+  # The kernel shares the CPU by session. In the caller's, all commands together would get as much as one service.
+  exec setsid --wait nsenter -t "$p" -m -u -i -n -p -C -- env -i PATH=$HPATH HOME=/root USER=root LANG=C.UTF-8 TERM=dumb "$@"
 }
 
 # ---------------------------------------------------------------- disk
