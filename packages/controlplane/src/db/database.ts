@@ -20,8 +20,6 @@ export type Db = Kysely<Tables> | Transaction<Tables>;
 pg.types.setTypeParser(pg.types.builtins.INT8, Number);
 
 const SETUP_TIMEOUT_MS = 10_000;
-/** The driver's 10 s would close connections between two rounds of a loop, and each new one starts with cold caches. */
-const IDLE_TIMEOUT_MS = 60_000;
 
 /**
  * Opens a pool. The next query replaces a broken connection, so its error is only reported. Every client needs an error
@@ -34,7 +32,6 @@ export function openPool(
   const pool = new pg.Pool({
     connectionString,
     max: options.max,
-    idleTimeoutMillis: IDLE_TIMEOUT_MS,
     application_name: 'hoodcloud',
     Client: Connection,
     onConnect: async (client) => {
