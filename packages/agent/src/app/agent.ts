@@ -145,12 +145,12 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
     log,
   });
   const services = new ServiceWatch(config.state_dir, log);
-  const { firstContact } = services;
   const environment = {
     store,
     log,
     rotation,
-    firstContact,
+    firstContact: services.firstContact,
+    watchDuring: services.during,
     faultPoint: faultPointFromEnvironment(process.env),
     now: Date.now,
   };

@@ -62,6 +62,9 @@ export interface KeyWatch {
   snapshot?(): () => Promise<unknown>;
 }
 
+/** Goes on watching a component during work that has its turn, but neither stops nor starts it. */
+export type WatchDuring = <T>(binaryName: string, work: () => Promise<T>) => Promise<T>;
+
 export interface ServiceParts {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
@@ -73,6 +76,8 @@ export interface ServiceParts {
   readonly now: () => number;
   /** Waits a limited time after the agent's start for the control plane's rules, and says whether they have come. */
   readonly firstContact?: (() => Promise<boolean>) | undefined;
+  /** Absent in a process that watches no service. */
+  readonly watchDuring?: WatchDuring | undefined;
 }
 
 export interface Observed {
@@ -107,6 +112,11 @@ export class ManagedService {
   banFor(purpose: Purpose): StartBan | null {
     const { ban } = this;
     return applies(ban?.isOutdated ? 'earlier_signer' : 'duplicate_key', purpose) ? ban : null;
+  }
+
+  /** Runs work that leaves the service alone, so that the agent still notices what others do to it. */
+  whileWatched<T>(work: () => Promise<T>): Promise<T> {
+    return this.parts.watchDuring?.(this.parts.binaryName, work) ?? work();
   }
 
   /** No ban covers such a key, because nobody has seen this node with it. */

@@ -4,13 +4,13 @@ import type { Logger } from 'pino';
 import { oneAtATime, pause, untilTick } from '../host/timers.ts';
 import { checkBootStart, StopFailed } from './boot-start.ts';
 import { followService } from './keep-down.ts';
-import type { ManagedService } from './managed-service.ts';
+import type { ManagedService, WatchDuring } from './managed-service.ts';
 import { FIRST_CONTACT_MS } from './start-service.ts';
 import { rulesFile } from './state-file.ts';
 
 const POLL_MS = 2_000;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
-const QUIET_POLLS = 15;
+const QUIET_MS = 30_000;
 
 interface HeardRules extends StartRules {
   readonly bans: readonly (StartBan & { readonly holderSeenMsAgo?: number })[];
@@ -19,6 +19,13 @@ interface HeardRules extends StartRules {
 /** Keeps a look apart from the component's attempts. */
 type InTurn = (work: () => Promise<void>) => Promise<void>;
 
+interface Watched {
+  readonly service: ManagedService;
+  /** Its start at boot has been judged. */
+  isSettled: boolean;
+  lookedAtMs: number;
+}
+
 /** Keeps a node's start rules and run intents current while the agent runs. */
 export class ServiceWatch {
   readonly #stateDir: string;
@@ -26,8 +33,8 @@ export class ServiceWatch {
   readonly #heard = new AbortController();
   readonly #startedAtMs = performance.now();
   readonly #inOrder = oneAtATime();
-  /** The services whose start at boot has not been judged. */
-  readonly #unsettled = new Set<ManagedService>();
+  /** By component. */
+  readonly #watched = new Map<string, Watched>();
   #firstBans: readonly StartBan[] | null = null;
 
   constructor(stateDir: string, log: Logger) {
@@ -58,40 +65,62 @@ export class ServiceWatch {
 
   /** A validator that has started at boot may be a second signer until the control plane has answered. */
   readonly isAnswerUrgent = (): boolean =>
-    performance.now() - this.#startedAtMs < BOOT_WINDOW_MS && [...this.#unsettled].some((one) => one.isValidator);
+    performance.now() - this.#startedAtMs < BOOT_WINDOW_MS &&
+    [...this.#watched.values()].some(({ service, isSettled }) => !isSettled && service.isValidator);
 
   /** Call it before any other work is queued, so that a second signer's stop does not wait for a download. */
   checkBoot(service: ManagedService, inTurn: InTurn): Promise<void> {
-    this.#unsettled.add(service);
+    const watched = { service, isSettled: false, lookedAtMs: Number.NEGATIVE_INFINITY };
+    this.#watched.set(service.parts.binaryName, watched);
     return inTurn(async () => {
       // The intent of an older agent is in records that have yet to be resumed.
       if (service.parts.intent.read() === null) return;
-      await this.#settleBoot(service);
-      if (this.#unsettled.has(service) && service.isValidator && (await this.firstContact()))
-        await this.#settleBoot(service);
+      await this.#settleBoot(watched);
+      if (!watched.isSettled && service.isValidator && (await this.firstContact())) await this.#settleBoot(watched);
     }).catch((err: unknown) => this.#couldNotCheck(service, err));
   }
 
-  /** Runs until the signal aborts. */
-  async follow(service: ManagedService, inTurn: InTurn, signal: AbortSignal): Promise<void> {
-    const look = async (): Promise<void> => {
-      if (signal.aborted) return;
-      if (this.#unsettled.has(service)) await this.#settleBoot(service);
-      await followService(service);
-    };
-    for (let polls = 0; !signal.aborted; polls++) {
-      try {
-        const isQuiet =
-          !this.#unsettled.has(service) && service.ban === null && service.parts.intent.read()?.state === 'run';
-        if (!isQuiet || polls % QUIET_POLLS === 0) await inTurn(look);
-      } catch (err) {
-        this.#couldNotCheck(service, err);
-      }
-      await pause(untilTick(POLL_MS), signal, { ref: false });
+  /** Runs until the signal aborts. Call `checkBoot` first. */
+  async follow({ parts }: ManagedService, inTurn: InTurn, signal: AbortSignal): Promise<void> {
+    do await this.#poll(parts.binaryName, inTurn, signal);
+    while (await pause(untilTick(POLL_MS), signal, { ref: false }));
+  }
+
+  /** `follow` waits for its turn, and a failover must not go unnoticed for as long as a download takes. */
+  readonly during: WatchDuring = async (binaryName, work) => {
+    const ended = new AbortController();
+    const polling = (async (): Promise<void> => {
+      while (await pause(untilTick(POLL_MS), ended.signal, { ref: false }))
+        await this.#poll(binaryName, (look) => look(), ended.signal);
+    })();
+    try {
+      return await work();
+    } finally {
+      ended.abort();
+      await polling;
+    }
+  };
+
+  async #poll(binaryName: string, inTurn: InTurn, signal: AbortSignal): Promise<void> {
+    const watched = this.#watched.get(binaryName);
+    if (watched === undefined) return;
+    const { service } = watched;
+    try {
+      const isQuiet = watched.isSettled && service.ban === null && service.parts.intent.read()?.state === 'run';
+      if (isQuiet && performance.now() - watched.lookedAtMs < QUIET_MS) return;
+      await inTurn(async () => {
+        if (signal.aborted) return;
+        watched.lookedAtMs = performance.now();
+        if (!watched.isSettled) await this.#settleBoot(watched);
+        await followService(service);
+      });
+    } catch (err) {
+      this.#couldNotCheck(service, err);
     }
   }
 
-  async #settleBoot(service: ManagedService): Promise<void> {
+  async #settleBoot(watched: Watched): Promise<void> {
+    const { service } = watched;
     // In order, so that a ban of the first answer is not taken for one from before the boot.
     const known = await this.#inOrder(async () => ({ firstBans: this.#firstBans, storedBan: service.ban }));
     const verdict = await checkBootStart(service, known);
@@ -99,7 +128,7 @@ export class ServiceWatch {
       const fields = { component: service.parts.binaryName, holder: (await service.stored()).detail };
       this.#log.warn(fields, 'stopped a node that started at boot, because another node has loaded its validator key');
     }
-    if (verdict !== 'wait') this.#unsettled.delete(service);
+    if (verdict !== 'wait') watched.isSettled = true;
   }
 
   #couldNotCheck({ parts }: ManagedService, err: unknown): void {

@@ -41,6 +41,7 @@ export class ConfigAgent {
   clockAheadMs = 0;
   keys: KeyWatch | undefined;
   firstContact: (() => Promise<boolean>) | undefined;
+  watchDuring: RunEnvironment['watchDuring'];
   readonly #folder: string;
   #commands = 0;
 
@@ -136,6 +137,7 @@ export class ConfigAgent {
       faultPoint,
       now: () => Date.now() + this.clockAheadMs,
       firstContact: this.firstContact,
+      watchDuring: this.watchDuring,
     };
     const component = {
       binaryName: 'node',

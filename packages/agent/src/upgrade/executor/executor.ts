@@ -86,13 +86,8 @@ async function goForward(execution: Execution): Promise<AttemptFailure | null> {
     const inDoubt = found === 'intended';
     const entry = begin(execution, action, 'intended');
     try {
-      // One write saves the previous action's result and this action's intent. The read-only check runs concurrently
-      // with it, because between stop and start every wait is downtime.
-      const intentWritten = action.leavesNothingInDoubt?.(execution.params) ? undefined : execution.save();
-      const [isDone] = await Promise.all([look(execution, action, inDoubt), intentWritten]);
-      await execution.faultPoint(`before:${action.name}`);
-      const state = isDone ? foundDone(inDoubt) : await run(execution, action, entry, inDoubt);
-      await execution.faultPoint(`after:${action.name}`);
+      const step = (): Promise<StepState> => takeStep(execution, action, entry, inDoubt);
+      const state = await (leavesNodeAlone(execution, action) ? execution.params.service.whileWatched(step) : step());
       end(execution, entry, state, null);
     } catch (error) {
       const { code, message } = describeError(error);
@@ -101,6 +96,27 @@ async function goForward(execution: Execution): Promise<AttemptFailure | null> {
     }
   }
   return lastSave(execution);
+}
+
+/** From its stop on, the node belongs to the attempt. Staging and a confirmation have no stop. */
+function leavesNodeAlone({ actions }: Execution, action: UpgradeAction): boolean {
+  return actions.slice(0, actions.indexOf(action) + 1).every(({ name }) => name !== 'stop_node');
+}
+
+async function takeStep(
+  execution: Execution,
+  action: UpgradeAction,
+  entry: StepEntry,
+  inDoubt: boolean,
+): Promise<StepState> {
+  // One write saves the previous action's result and this action's intent. The read-only check runs concurrently
+  // with it, because between stop and start every wait is downtime.
+  const intentWritten = action.leavesNothingInDoubt?.(execution.params) ? undefined : execution.save();
+  const [isDone] = await Promise.all([look(execution, action, inDoubt), intentWritten]);
+  await execution.faultPoint(`before:${action.name}`);
+  const state = isDone ? foundDone(inDoubt) : await run(execution, action, entry, inDoubt);
+  await execution.faultPoint(`after:${action.name}`);
+  return state;
 }
 
 /** A completion is reported only once it is on disk, because a crash would otherwise lose it. */
@@ -133,10 +149,12 @@ async function awaitPrecondition(
   entry: StepEntry,
   inDoubt: boolean,
 ): Promise<void> {
-  if (action.precondition === undefined) return;
+  const { precondition } = action;
+  if (precondition === undefined) return;
   const { signal } = new AbortController();
   try {
-    await action.precondition(paramsOf(execution, action, signal, inDoubt, 'PREPARING'));
+    const params = paramsOf(execution, action, signal, inDoubt, 'PREPARING');
+    await params.service.whileWatched(() => precondition(params));
   } catch (error) {
     const { progress } = execution;
     if (!inDoubt) progress.steps = progress.steps.filter(({ name }) => name !== action.name);

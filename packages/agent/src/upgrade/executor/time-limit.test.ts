@@ -90,7 +90,7 @@ it('reports a slow action again and again, and lets its undo be silent for minut
   const outcome = await execute({
     ...UNRECORDED,
     actions: [action],
-    params: {},
+    params: { service: { whileWatched: (work) => work() } },
     progress: newProgress(),
     onProgress: ({ phase }) => phases.push(phase),
     faultPoint: async () => undefined,

@@ -5,18 +5,18 @@ import { ManagedService, type ServiceParts } from '../../lifecycle/managed-servi
 import { intentFile, rulesFile } from '../../lifecycle/state-file.ts';
 import type { AttemptStore } from './attempt-store.ts';
 
-export interface ServiceEnvironment extends Pick<ServiceParts, 'now' | 'firstContact'> {
+export interface ServiceEnvironment extends Pick<ServiceParts, 'now' | 'firstContact' | 'watchDuring'> {
   readonly store: AttemptStore;
 }
 
 /** A component's service, with the run intent and the start rules in its node's state directory. */
 export function serviceOf(
-  { store, now, firstContact }: ServiceEnvironment,
+  { store, now, firstContact, watchDuring }: ServiceEnvironment,
   { binaryName, runtime, keys }: Pick<ServiceParts, 'binaryName' | 'runtime' | 'keys'>,
 ): ManagedService {
   const [intent, rules] = [intentFile(store.stateDir, binaryName), rulesFile(store.stateDir)];
   const recall = (): Promise<RunState | null> => recallIntent(store, binaryName, runtime);
-  return new ManagedService({ binaryName, runtime, keys, intent, rules, recall, now, firstContact });
+  return new ManagedService({ binaryName, runtime, keys, intent, rules, recall, now, firstContact, watchDuring });
 }
 
 /** Agents before 0.4.0 kept the intent in their attempts and in a note of `stop-node`. */
