@@ -7,9 +7,11 @@ import { type Finding, LastingIncidents } from '../incidents/lasting-incidents.t
 import { loadSharedKeys, type SharedKeys } from '../nodes/shared-keys.ts';
 import { ACTOR, incidentOf } from './validator-incidents.ts';
 
+const AT_BOOT = ':boot:';
+
 /** Opens an incident for nodes of one chain that hold the same validator key. Nodes that share a remote signer hold none. */
 export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
-  const incidents = new LastingIncidents(db, ACTOR, ['duplicate_key']);
+  const incidents = new LastingIncidents(db, ACTOR, ['duplicate_key'], (key) => key.includes(AT_BOOT));
   return {
     name: 'duplicate-keys',
     intervalMs: 10_000,
@@ -48,7 +50,7 @@ function bootFindings(keys: SharedKeys, stops: ReadonlyMap<string, string>): Fin
     const at = stops.get(`${nodeId} ${binaryName}`);
     if (at === undefined) return [];
     const advice = `${name} started at boot with it and may have signed, so its agent is stopping it. Check that exactly one node signs now, because none may be left, and whether the chain has recorded a double signature. Then disable the service on each other node and resolve this incident.`;
-    const incident = incidentOf('duplicate_key', nodeId, whyOf(keys), advice, `${nodeId}:boot:${at}`);
+    const incident = incidentOf('duplicate_key', nodeId, whyOf(keys), advice, `${nodeId}${AT_BOOT}${at}`);
     return [{ incident, acceptedAfter: new Date(0) }];
   });
 }

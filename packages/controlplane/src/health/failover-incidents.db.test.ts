@@ -104,6 +104,15 @@ it('pages for each start at boot that an agent has ended, until a person has res
   expect(await alarms()).toHaveLength(1);
 });
 
+it('keeps the page for a start at boot open when the key is taken away, because the node may have signed', async () => {
+  const { old, open } = await failedOver();
+  await old.report({ ...STOPPED, stoppedAtBootMs: 1n });
+  await open();
+  await old.report(signs('', { keys: { identity: 'BB', count: 1 }, standing: 'inactive', localKeys: { ids: ['BB'] } }));
+  const duplicates = (await open()).filter(({ category }) => category === 'duplicate_key');
+  expect(duplicates).toMatchObject([{ summary: expect.stringContaining('started at boot') }]);
+});
+
 it('pages for a start beside a silent node also just after an outage of the control plane', async () => {
   const { old, standby, open, withKey } = await failedOver();
   await sql`insert into gateways values ('back', now(), now() + interval '1 minute')`.execute(fixture.db);

@@ -18,10 +18,20 @@ export class LastingIncidents {
   readonly #db: Database;
   readonly #actor: string;
   readonly #categories: readonly NewIncident['category'][];
+  readonly #needsPerson: (dedupeKey: string) => boolean;
   #foundSince = new Map<string, number>();
 
-  /** @param categories those of all findings; no other code may open incidents of them */
-  constructor(db: Database, actor: string, categories: readonly NewIncident['category'][]) {
+  /**
+   * @param categories those of all findings; no other code may open incidents of them
+   * @param needsPerson whether an incident stays open after its finding, because harm may have been done
+   */
+  constructor(
+    db: Database,
+    actor: string,
+    categories: readonly NewIncident['category'][],
+    needsPerson: (dedupeKey: string) => boolean = () => false,
+  ) {
+    this.#needsPerson = needsPerson;
     this.#db = db;
     this.#actor = actor;
     this.#categories = categories;
@@ -42,7 +52,7 @@ export class LastingIncidents {
       if (!acceptedAfter || !(await wasAccepted(this.#db, incident, acceptedAfter))) due.push(incident);
     }
     const current = new Set(findings.map(({ incident }) => incident.dedupeKey));
-    const over = [...open].filter((key) => !current.has(key));
+    const over = [...open].filter((key) => !current.has(key) && !this.#needsPerson(key));
     if (due.length + over.length === 0) return 0;
     await this.#db.transaction().execute(async (tx) => {
       for (const incident of due) await openIncident(tx, incident);
