@@ -153,7 +153,7 @@ async function takeOver(service: ManagedService, request: StartRequest): Promise
   if (ban !== null) {
     request.onProgress(
       0,
-      `Warning: ${ban.holder} has the same validator key. If its service is enabled, it starts when its host boots, and may sign before its agent stops it. Keep that host off the network until you have stopped and disabled it.`,
+      `Warning: ${ban.holder} has the same validator key. If it keeps crashing, it is restarted until its agent has heard of this start. If its service is enabled, it starts when its host boots, and may sign before its agent stops it. Keep that host off the network until you have stopped and disabled it.`,
     );
   }
   await service.forgetBan();
