@@ -75,7 +75,8 @@ export const forkProgressSchema = z
       })
       .describe(
         'Counts every node of the chain that runs the component or has not reported its components yet. Before the ' +
-          'height, a ready node will swap. While the chain is halted, it has swapped. Afterwards, it has crossed.',
+          'height, a ready node will swap. While the chain is halted, it has swapped. Afterwards, it has crossed. ' +
+          'A stopped standby that is armed counts as ready throughout.',
       ),
     stages: z
       .array(z.object({ stage: stageSchema, nodes: z.number().int().describe('The number of nodes at this stage.') }))

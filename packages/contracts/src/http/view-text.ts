@@ -109,8 +109,10 @@ export function besideFork(reasons: readonly ReasonView[], fork: ForkProgress | 
 }
 
 /** How many nodes are ready for what the fork needs of them now, e.g. `3 of 4 nodes ready`. */
-export function forkReadinessText({ phase, readiness: { ready, total } }: ForkProgress): string {
-  const word = { before: 'ready', halted: 'swapped', after: 'crossed' }[phase];
+export function forkReadinessText({ phase, nodes, readiness: { ready, total } }: ForkProgress): string {
+  // A stopped standby is ready while it is only armed.
+  const hasStandby = nodes.some((node) => node.ready && node.stage === 'armed');
+  const word = hasStandby ? 'ready' : { before: 'ready', halted: 'swapped', after: 'crossed' }[phase];
   return `${ready.toLocaleString('en')} of ${total.toLocaleString('en')} ${total === 1 ? 'node' : 'nodes'} ${word}`;
 }
 

@@ -1,4 +1,5 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import { forkReadinessText } from '@hoodcloud/contracts/http/view-text';
 import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadPrecedents } from '../auto-upgrades/load-history.ts';
@@ -81,6 +82,8 @@ describe('a node that is down through a fork', () => {
     expect(await rowOfB(fork)).toMatchObject(KEPT);
     const ended = await detail(fork);
     expect(ended).toMatchObject({ status: 'completed', fork: { verdict: { code: 'continued' } } });
+    expect.soft(ended.fork?.verdict.sentence).toContain('except for 1 stopped standby');
+    expect.soft(forkReadinessText(ended.fork), 'it has not crossed').toBe('2 of 2 nodes ready');
     expect(ended.status_reason?.sentence).toMatch(/Down since before a fork.*: b\./);
     expect(await chain.incidents(300_000)).toEqual([]);
     expect((await sql('select state from upcoming_upgrades')).rows).toEqual([{ state: 'done' }]);

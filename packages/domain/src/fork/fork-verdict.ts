@@ -73,7 +73,10 @@ export function evaluateFork(facts: ForkFacts, now: number): ForkState {
   const isReached = (chainHeight ?? 0) >= fork.height || stopped >= (isNear ? 1 : Math.min(2, nodes.length) || 1);
   if (!isReached) return { phase: 'before', chainHeight, nodes, votes: null, verdict: verdictBefore(nodes, facts) };
   const needed = nodes.filter((node) => node.problem !== null || !standsBy(node, node.stage));
-  if (moment.hasContinued) return { phase: 'after', chainHeight, nodes, votes: null, verdict: verdictAfter(needed) };
+  if (moment.hasContinued) {
+    const standbys = nodes.filter((node) => node.stage === 'armed' && standsBy(node, node.stage)).length;
+    return { phase: 'after', chainHeight, nodes, votes: null, verdict: verdictAfter(needed, standbys) };
+  }
   const views = viewsOfVotes(needed, fork);
   const votes = median(views, ({ round }) => votedShare(round));
   const verdict = verdictWhileHalted(needed, votes?.round ?? null) ?? verdictOnOthers(needed, views, votes, moment);
@@ -123,7 +126,8 @@ function verdictBefore(nodes: readonly ForkNode[], { fork, goal }: ForkFacts): F
   return warning('not_ready', `${ready} ${problemsText(nodes)}`.trim());
 }
 
-function verdictAfter(nodes: readonly ForkNode[]): ForkVerdict {
+/** @param standbys how many stopped nodes are left armed on the old binary */
+function verdictAfter(nodes: readonly ForkNode[], standbys: number): ForkVerdict {
   const problems = problemsText(nodes);
   if (problems !== '') return broken(`${problems} The chain has continued.`);
   const silent = nodes.filter(({ isNotSigning }) => isNotSigning);
@@ -134,7 +138,8 @@ function verdictAfter(nodes: readonly ForkNode[]): ForkVerdict {
   const behind = nodes.filter(({ stage }) => stage !== 'swapped').length;
   if (behind > 0)
     return warning('swapping', `The chain has continued, with ${count(behind)} of yours not yet swapped.`);
-  return info('continued', 'The chain has continued after the fork, and your nodes run the new binary.');
+  const except = standbys === 0 ? '' : `, except for ${standbys} stopped ${standbys === 1 ? 'standby' : 'standbys'}`;
+  return info('continued', `The chain has continued after the fork, and your nodes run the new binary${except}.`);
 }
 
 /** Null if nothing is known to be wrong with our nodes, and all are swapped. */

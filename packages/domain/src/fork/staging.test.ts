@@ -156,6 +156,12 @@ describe('where the agents swap by themselves', () => {
     );
   });
 
+  test('only the nodes that still wait are counted as armed', () => {
+    const nodes = [aRow('a', { stageState: 'armed', status: 'succeeded' }), aRow('b', { stageState: 'armed' })];
+    const decision = decideNext(aSnapshot({ rollout, chain: at(500), nodes }), now);
+    expect(JSON.stringify(decision)).toContain('"armed":1,"count":1');
+  });
+
   test('a node that reported its swap starts at once, whatever else blocks it', () => {
     const nodes = [aRow('a', { stageState: 'activated' }), aRow('b', { stageState: 'armed' })];
     expect(reported(decideNext(aSnapshot({ rollout, chain: at(499), nodes }), now))).toMatch(/^run a#1/);

@@ -188,7 +188,8 @@ export const REASONS = {
   },
   command_begins: {
     severity: 'info',
-    sentence: 'The agent acknowledged the {operation} command at {since} and is starting its first step.',
+    sentence:
+      'The agent acknowledged the {operation} command at {since}. It begins after any earlier work, such as a download.',
   },
   stop_timed_out: {
     severity: 'critical',

@@ -12,7 +12,7 @@ const RECHECK_MS = 5_000;
 const LEFT_TO_THE_AGENT_MS = 60_000;
 
 const armedOfPending = oncePerDecision(({ nodes }: RolloutSnapshot) => ({
-  armed: nodes.filter(({ stageState }) => stageState === 'armed').length,
+  armed: nodes.filter(({ status, stageState }) => status === 'pending' && stageState === 'armed').length,
   count: nodes.filter(({ status }) => status === 'pending').length,
 }));
 
