@@ -298,3 +298,24 @@ describe('the state of an agent that stored no run intent', () => {
     expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject(STAYED_DOWN);
   });
 });
+
+describe('an upgrade that is resumed after a failover', () => {
+  async function resumedAfter(point) {
+    const { agent, ban, fail } = await validator();
+    await new Promise((died) => {
+      void agent.send(UPGRADE, {}, async (reached) => reached === point && new Promise(died));
+    });
+    if (agent.starts() > 0) fail();
+    await ban();
+    const result = await agent.resume();
+    return { result, starts: agent.starts() };
+  }
+
+  it('is not started again, but gets a health check if its release has run', async () => {
+    expect(await resumedAfter('after:start_node')).toMatchObject({ result: { leftStopped: false }, starts: 1 });
+  });
+
+  it('needs none if it has not', async () => {
+    expect(await resumedAfter('before:start_node')).toMatchObject({ result: STAYED_DOWN, starts: 0 });
+  });
+});

@@ -17,9 +17,10 @@ export const startNode: UpgradeAction = {
     return !held && state === 'running' && runningChecksum === requireWantedChecksum(params);
   },
   execute: async (params) => {
+    const mayHaveRun = await wasInterruptedAfterLaunch(params);
     // A node that is still activating goes on to the health check, which knows how long its migration may take.
     const result = await startService(params.service, { ...params, wanted: requireWantedChecksum(params) });
-    params.learn({ wasStarted: result !== 'left_down' });
+    params.learn({ wasStarted: result !== 'left_down' || mayHaveRun });
     // Files that stay are removed before the next download, and must not undo a good start.
     await params.runtime.removeReplaced?.().catch(() => undefined);
   },
@@ -35,6 +36,13 @@ export const startNode: UpgradeAction = {
   },
   undoTimeoutMs: () => null,
 };
+
+/** Its release may have crashed unseen, so it needs a health check even if it must now stay down. */
+async function wasInterruptedAfterLaunch({ inDoubt, before, runtime, service }: ActionParams): Promise<boolean> {
+  if (!inDoubt || !before.wantedRunning) return false;
+  // A start first lifts the attempt's hold.
+  return !(await runtime.status()).held || (await service.stored()).isFenced === true;
+}
 
 /** Stops the node so that its files can be replaced, and keeps it stopped across a power loss. */
 export const stopNode: UpgradeAction = {
