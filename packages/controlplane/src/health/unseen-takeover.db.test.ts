@@ -28,11 +28,11 @@ const age = ({ nodeId }, seconds) =>
   );
 
 /** The standby was last heard on the old release with its own key, and is next heard in its check. */
-async function unseenSwap({ isFork = true, validatorReport = WITH_KEY } = {}) {
+async function unseenSwap({ isFork = true, validatorReport = WITH_KEY, before = OWN_KEY } = {}) {
   const chain = randomUUID();
   const [old, standby] = [await reportingNode(fixture, { chain }), await reportingNode(fixture, { chain })];
   await old.report(validatorReport);
-  await standby.report({ ...OWN_KEY, runningChecksum: OLD, mainPid: 6 });
+  await standby.report({ ...before, runningChecksum: OLD, mainPid: 6 });
   const id = await fixture.validation(standby.nodeId);
   const { rollout_id } = await fixture.validationRow(id);
   await sql`update health_validations set since = now(), health_wait_ms = 0 where id = ${id}`.execute(fixture.db);
@@ -130,4 +130,27 @@ it('a standby that has taken over must keep that key', async () => {
   await old.report(STOPPED);
   await check();
   expect(await check(OWN_KEY)).toEqual(['keys_changed']);
+});
+
+it('a former validator may come back with another key while its successor signs', async () => {
+  const { old: successor, check, row } = await unseenSwap({ before: WITH_KEY });
+  await successor.report(WITH_KEY);
+  expect(await check(OWN_KEY)).toBe('accepted');
+  for (const height of [6, 7, 8, 9, 10]) await check({ ...OWN_KEY, metrics: metricsOf({ height }) });
+  expect(await row()).toMatchObject({ status: 'passed' });
+});
+
+it.each([
+  ['is stopped', (other) => other.report(STOPPED)],
+  ['is silent', (other) => age(other, 60)],
+  ['only shares its remote signer', (other) => other.report(signs('SS', { localKeys: { ids: [] } }))],
+])('a validator has lost its key if the other node %s', async (_, end) => {
+  const { old: other, check } = await unseenSwap({ before: WITH_KEY });
+  await end(other);
+  expect(await check(OWN_KEY)).toContain('keys_changed');
+});
+
+it("a former validator must not come back with a third validator's key", async () => {
+  const { check } = await unseenSwap({ before: WITH_KEY });
+  expect(await check(signs('SS', { keys: { identity: 'CC', count: 1 } }))).toEqual(['keys_added']);
 });

@@ -1,6 +1,7 @@
-import type { HealthInput } from '@hoodcloud/domain/health/health-input';
+import { type KeyHolder, signs } from '@hoodcloud/domain/guards/start-ban';
+import type { Baseline, HealthInput } from '@hoodcloud/domain/health/health-input';
 import type { HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
-import { gainedKey, takeoverOf } from '@hoodcloud/domain/health/takeover';
+import { type GainedKey, gainedKey, type LostKey, lostKey, takeoverOf } from '@hoodcloud/domain/health/takeover';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { writeBaselines } from '../health-checks/check-results.ts';
@@ -8,33 +9,76 @@ import { loadHolders } from '../nodes/shared-keys.ts';
 import type { OpenValidation } from './open-validations.ts';
 
 /**
- * The input for a standby whose new key came with a failover that no heartbeat showed, as in an outage. Null if the
- * verdict stands, which includes a key that no other node had: its validator may run outside the fleet.
+ * The input for a node whose key has changed with a failover that none of its heartbeats showed, as in an outage. Null
+ * if the verdict stands, which includes a key that no other node had: its validator may run outside the fleet.
  */
 export async function afterUnseenTakeover(
   db: Db,
-  { id, nodeId, chainProfileId }: OpenValidation,
+  validation: OpenValidation,
   input: HealthInput,
   verdict: HealthVerdict,
 ): Promise<HealthInput | null> {
-  const gained = gainedKey(verdict, input);
-  if (gained === null) return null;
-  const { identity, baseline } = gained;
-  // Not only local keys, because those of pods and remote signers are not known.
-  const { rows } = await sql<{ id: string; hasKey: boolean }>`
-    select id, coalesce(signing -> 'keys' ->> 'identity' = ${identity}, true) as "hasKey" from nodes
+  const [gained, lost] = [gainedKey(verdict, input), lostKey(verdict, input)];
+  const judged = gained ? await judgeGain(db, validation, gained) : lost && (await judgeLoss(db, validation, lost));
+  if (!judged) return null;
+  const { baseline, isFinal } = judged;
+  if (isFinal) await writeBaselines(db, [{ id: validation.id, baseline }]);
+  return { ...input, baseline };
+}
+
+interface Excuse {
+  readonly baseline: Baseline;
+  /** No later report can take it back. */
+  readonly isFinal: boolean;
+}
+
+async function judgeGain(db: Db, validation: OpenValidation, gained: GainedKey): Promise<Excuse | null> {
+  const others = await othersWithKey(db, validation, gained.identity);
+  if (others.length === 0) return null;
+  const holders = await holdersOf(
+    db,
+    others.filter(({ hasKey }) => hasKey),
+  );
+  const takeover = takeoverOf(gained, holders);
+  return takeover === 'second_signer' ? null : { baseline: gained.baseline, isFinal: takeover === 'taken_over' };
+}
+
+/** Getting that key back would make it a second signer. */
+async function judgeLoss(db: Db, validation: OpenValidation, { identity, baseline }: LostKey): Promise<Excuse | null> {
+  const others = await othersWithKey(db, validation, identity);
+  const holders = await holdersOf(
+    db,
+    others.filter(({ hasKey, hasLocalKeys }) => hasKey && hasLocalKeys),
+  );
+  return holders.some(signs) ? { baseline, isFinal: baseline.signing?.standing === 'inactive' } : null;
+}
+
+interface OtherNode {
+  readonly id: string;
+  /** It has not been seen with another key since. */
+  readonly hasKey: boolean;
+  readonly hasLocalKeys: boolean;
+}
+
+/** Not only by local keys, because those of pods and remote signers are not known. */
+async function othersWithKey(
+  db: Db,
+  { nodeId, chainProfileId }: OpenValidation,
+  identity: string,
+): Promise<OtherNode[]> {
+  const { rows } = await sql<OtherNode>`
+    select id, coalesce(signing -> 'keys' ->> 'identity' = ${identity}, true) as "hasKey",
+           exists (select from node_components where node_id = n.id and cardinality(local_keys) > 0) as "hasLocalKeys"
+      from nodes n
      where chain_profile_id = ${chainProfileId} and id <> ${nodeId}
        and ${identity} in (signing -> 'keys' ->> 'identity', signing -> 'signedAs' ->> 'identity')`.execute(db);
-  if (rows.length === 0) return null;
+  return rows;
+}
+
+async function holdersOf(db: Db, nodes: readonly OtherNode[]): Promise<KeyHolder[]> {
   const components = await loadHolders(
     db,
-    rows.filter(({ hasKey }) => hasKey).map((row) => row.id),
+    nodes.map(({ id }) => id),
   );
-  const takeover = takeoverOf(
-    gained,
-    [...components.values()].filter(({ loadedAt }) => loadedAt > 0),
-  );
-  if (takeover === 'second_signer') return null;
-  if (takeover === 'taken_over') await writeBaselines(db, [{ id, baseline }]);
-  return { ...input, baseline };
+  return [...components.values()].filter(({ loadedAt }) => loadedAt > 0);
 }

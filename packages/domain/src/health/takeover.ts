@@ -53,3 +53,20 @@ export function takeoverOf(
   if (holders.some((one) => signs(one) && one.loadedAt > seenAt - SAME_TIME_MS)) return 'second_signer';
   return holders.every(({ state, isReporting }) => state === 'stopped' || !isReporting) ? 'taken_over' : 'so_far';
 }
+
+/** A key that a node no longer has in its health check. A person may have taken it away while the node was down. */
+export interface LostKey {
+  readonly identity: string;
+  /** The baseline of a node that has handed this key over. */
+  readonly baseline: Baseline;
+}
+
+/** Null unless the verdict holds the loss of a key against the node. */
+export function lostKey(verdict: HealthVerdict, input: HealthInput): LostKey | null {
+  const { baseline } = input;
+  if (verdict.kind === 'healthy' || !verdict.reasons.some(({ code }) => code === 'keys_changed')) return null;
+  const identity = baseline?.signing?.keys?.identity;
+  const now = readingsOfCheck(input).findLast(({ signing }) => signing?.keys)?.signing;
+  if (!baseline || !identity || !now || (now.standing ?? 'inactive') !== 'inactive') return null;
+  return { identity, baseline: { ...baseline, signing: signingBaseline([now]) } };
+}

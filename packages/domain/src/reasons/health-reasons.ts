@@ -31,7 +31,7 @@ export const HEALTH_REASONS = {
   component_not_running: { severity: 'warning', sentence: 'A component of {node} is not running.' },
   not_ready: { severity: 'warning', sentence: 'The node is not ready (ready_expression is {ready}).' },
   node_starting: { severity: 'info', sentence: 'The node is starting: {cause}.' },
-  stopped_in_check: { severity: 'warning', sentence: 'Somebody stopped the node during its health check.' },
+  stopped_in_check: { severity: 'warning', sentence: 'The node was stopped before its health check could end.' },
   startup_timed_out: { severity: 'warning', sentence: 'The node has not finished starting within {timeout}.' },
   probe_failed: { severity: 'warning', sentence: 'The probe failed: {cause}.' },
   health_regressed: {
