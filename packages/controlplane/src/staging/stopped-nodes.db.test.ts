@@ -105,6 +105,15 @@ describe('a node that is down through a fork', () => {
     expect(await chain.incidents(300_000)).toEqual([expect.stringMatching(/^critical: /)]);
   });
 
+  it('is not advised a retry if it was never armed, because that installs the release too early', async () => {
+    const { b, fork } = await crossed();
+    await sql(`update rollout_nodes set stage_state = 'staging' where node_id = $1`, b);
+    await sql(`update nodes set last_heartbeat_at = now() - interval '5 minutes' where id = $1`, b);
+    const node = (await detail(fork)).fork?.nodes.find(({ node_id }) => node_id === b);
+    expect(node).toMatchObject({ ready: false, detail: expect.stringContaining('It is armed when its agent is back') });
+    expect(node.detail).not.toContain('retry');
+  });
+
   it('is armed again before its arming expires, and checked once it has swapped', async () => {
     const { chain, fork, rowOfB } = await crossed();
     chain.armings.length = 0;

@@ -103,9 +103,11 @@ function detailOf(node: ForkNode, { detail }: ForkNodeRow): string | null {
   const other = armedWith && stageState !== 'armed' ? `It swaps to ${armedWith} at the height.` : null;
   const needsArming = stage === 'waiting' && stageState !== 'armed' && !node.runsTarget;
   const halts = other === null ? 'Otherwise it halts at the height and stays down.' : '';
-  if (needsArming && status === 'skipped')
+  // A retry would install the release at once on a node that still has to sync to the fork.
+  const isWaitedFor = status === 'pending' || node.statusReason === 'stopped_before_fork';
+  if (needsArming && status === 'skipped' && !isWaitedFor)
     return sentences(other, detail, 'Fix the cause, and add it with hoodctl rollout retry.', halts);
-  if (needsArming && status === 'pending' && problem === 'offline')
+  if (needsArming && isWaitedFor && problem === 'offline')
     return sentences(other, detail, 'It is armed when its agent is back, so check the host.', halts);
   return sentences(other, detail);
 }
