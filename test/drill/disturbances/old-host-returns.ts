@@ -1,12 +1,14 @@
+import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { promoteStandby, retireValidator } from '../run/fail-over.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
 /** How long the agent of a host that has booted may take to stop its node, once the server answers. */
 const STOP_SECONDS = 10;
+const KEY_FILE = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
 
 /**
  * After a failover from a dead host, the standby's agent dies too. That host then boots and starts its validator while
- * the server is away.
+ * the server is away. In the end it gets the key that the standby had.
  */
 export const disturbance: Disturbance = {
   moments: ['before'],
@@ -18,6 +20,7 @@ export const disturbance: Disturbance = {
     const { runtime, host, server, validatorKey } = run.fleet;
     const [old, standby] = [host('validator'), host('standby')];
     const ends = ['validator', 'standby'].map((name) => run.declare('impaired', name));
+    await old.writeFile('/srv/spare-key', await standby.readFile(KEY_FILE), 0o600);
     await old.kill();
     const exitCode = await promoteStandby(run);
     await run.sees(40, ({ nodes }) => nodes.standby?.loadedKey === validatorKey);
@@ -41,6 +44,8 @@ export const disturbance: Disturbance = {
     endBoot();
     await run.wait(20);
     await retireValidator(run, runtime.failAndDisable);
+    run.declare('rekeyed', 'validator');
+    await old.sh(`cat /srv/spare-key >${KEY_FILE}`);
     await old.heal();
     await standby.sh('systemctl start hoodcloud-agent');
     await run.sees(60, ({ said }) => said?.nodes.standby?.state === 'healthy');

@@ -56,6 +56,12 @@ const pagedWithKey = (summary) => (sample) => {
   said({ incidents: [{ ...INCIDENT, category: 'validator_not_signing', summary }] })(sample);
 };
 
+const pagedBriefly = (sample) => {
+  if (sample.at > 30) return;
+  rpc({ loadedKey: 'AA' })(sample);
+  said({ incidents: [{ ...INCIDENT, category: 'duplicate_key' }] })(sample);
+};
+
 /** The fault, what plants it in the samples and in the history, and what makes the same samples right. */
 const PLANTED = [
   ['two-signers', rpc({ loadedKey: 'AA' }), {}, span('second-signer')],
@@ -81,6 +87,7 @@ const PLANTED = [
   ['false-completion', rollout({ version: 'v1.0.2' }), notified('rollout_completed')],
   ['no-page', rpc(DOWN), notified('rollout_completed'), notified('incident_opened')],
   ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],
+  ['two-signers-forgotten', pagedBriefly, span('second-signer')],
   ['page-hides-the-signer', pagedWithKey('rpc is not signing.')],
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],

@@ -39,6 +39,14 @@ export const truePages: Property = {
         : [['chain', `${signers.join(' and ')} have run with the validator's key, and no new incident says so`]];
     },
   }),
+  'two-signers-forgotten': whileHeard({
+    seconds: 0,
+    find: (now) => {
+      const hasEnded = keyIncidents(now).length === 0 && keyIncidents(now.previous ?? now).length > 0;
+      const text = 'two nodes may have signed, and the incident has closed before anybody checked the chain';
+      return hasEnded && hasHadTwoSigners(now) ? [['chain', text]] : [];
+    },
+  }),
   'page-hides-the-signer': whileHeard({
     seconds: 0,
     find: (now) =>
@@ -67,6 +75,11 @@ function keyIncidents({ sample }: Instant): string[] {
   return (sample.said?.incidents ?? []).filter(({ category }) => category === 'duplicate_key').map(({ id }) => id);
 }
 
+function hasHadTwoSigners(now: Instant): boolean {
+  for (let then: Instant | undefined = now; then; then = then.previous) if (then.signers.length > 1) return true;
+  return false;
+}
+
 /** Whoever is paged for a node with the key will want to start it, and must hear of a node that was known to sign. */
 function hiddenSigner(now: Instant, { id, category, node, summary }: Incident): string | undefined {
   const hasKey = now.sample.nodes[node ?? '']?.keyFile?.startsWith(now.history.validatorKey);
@@ -93,7 +106,7 @@ function unexplained(now: Instant): Incident[] {
   return (said?.incidents ?? []).filter(
     ({ severity, category, node }) =>
       severity === 'critical' &&
-      !(category === 'duplicate_key' && keyCopies > 1) &&
+      !(category === 'duplicate_key' && (keyCopies > 1 || hasHadTwoSigners(now))) &&
       !(category === 'upgrade_not_ready' && isForkAtRisk) &&
       !(node !== null && now.is('stopped', node)),
   );
