@@ -28,8 +28,8 @@ export const MUTANTS = [
     name: 'second-signer-counts-as-takeover',
     guarantee: 'A standby that gains the key of a running validator fails its health check.',
     file: `${CONTROL_PLANE}/health/unseen-takeover.ts`,
-    find: "if (takeover === 'second_signer') return null;",
-    replace: '',
+    find: "takeover === 'second_signer'",
+    replace: 'false',
     test: `${CONTROL_PLANE}/health/unseen-takeover.db.test.ts`,
   },
   {
