@@ -121,6 +121,19 @@ describe('the properties', () => {
     expect(faultsOf(history).filter((fault) => fault.includes('signers'))).toEqual(faults);
   });
 
+  it.each([
+    ['rpc started at boot with it and may have signed.', false],
+    ['Only one of them may run.', true],
+  ])('let only the incident for a boot outlast the second key (%s)', (summary, isFault) => {
+    const change = (sample) => {
+      if (sample.at < 30) rpc({ loadedKey: 'AA' })(sample);
+      said({ incidents: [{ ...INCIDENT, category: 'duplicate_key', summary }] })(sample);
+    };
+    expect(faultsOf(historyWith(change, span('second-signer', 'rpc', 30))).includes('incident-stays-open')).toBe(
+      isFault,
+    );
+  });
+
   it('accept a page for a stopped node that names the signer', () => {
     expect(faultsOf(historyWith(pagedWithKey('validator has the same key.')))).not.toContain('page-hides-the-signer');
   });

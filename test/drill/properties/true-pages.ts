@@ -102,11 +102,13 @@ function findings(now: Instant, text: string): Finding[] {
 function unexplained(now: Instant): Incident[] {
   const { said, nodes } = now.sample;
   const keyCopies = Object.values(nodes).filter(({ keyFile }) => keyFile?.startsWith(now.history.validatorKey)).length;
+  // A person closes the incident for a start at boot, after a look at the chain.
+  const awaitsPerson = (summary: string): boolean => summary.includes('started at boot') && hasHadTwoSigners(now);
   const isForkAtRisk = !now.hasForked && (said?.rollout?.readyForFork.length ?? 0) < Object.keys(nodes).length;
   return (said?.incidents ?? []).filter(
-    ({ severity, category, node }) =>
+    ({ severity, category, node, summary }) =>
       severity === 'critical' &&
-      !(category === 'duplicate_key' && (keyCopies > 1 || hasHadTwoSigners(now))) &&
+      !(category === 'duplicate_key' && (keyCopies > 1 || awaitsPerson(summary))) &&
       !(category === 'upgrade_not_ready' && isForkAtRisk) &&
       !(node !== null && now.is('stopped', node)),
   );
