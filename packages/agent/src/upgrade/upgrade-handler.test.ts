@@ -587,6 +587,7 @@ describe('a command is refused with nothing touched', () => {
     host.held = true;
     await (await agent()).handler.handle(command(Operation.UPGRADE));
     expect(last()).toMatchObject({ outcome: Outcome.REFUSED, errorCode: 'host_unsettled' });
+    expect(last()?.errorMessage).toContain('hoodcloud-agent doctor');
   });
 });
 

@@ -63,6 +63,7 @@ async function writeConfig(fields: object = {}): Promise<string> {
 
 it.each<[string, Partial<Discovery>]>([
   ['no node was found', {}],
+  ['only if no other node has its validator key', {}],
   ['with the flags shown', { nodes: [found('geth', 'holesky')], questions: [{ id: 'a:chain', text: 'Which chain?' }] }],
 ])('installs and writes nothing when discovery is unsure: %s', async (message, discovery) => {
   await expect(run(discovery)).rejects.toMatchObject({ code: 'not_agreed', message: expect.stringContaining(message) });

@@ -101,7 +101,7 @@ function configText(discovery: Discovery, options: EnrollOptions): string {
   if (discovery.nodes.length === 0) {
     throw new AgentError(
       'not_agreed',
-      `no node was found, and nothing was changed: start it, or write ${options.config}`,
+      `no node was found, and nothing was changed: write ${options.config}, or start the node, but only if no other node has its validator key`,
     );
   }
   const tls = {

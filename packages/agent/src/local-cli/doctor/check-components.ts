@@ -96,8 +96,12 @@ async function tryEndpoint(
   if (problem === null) return ok(check, `${origin} answers`);
   const found = `${origin} ${problem}`;
   if (name === 'reference') return warning(check, found, 'check that server, or correct the endpoint in agent.yaml');
-  if (status?.state !== 'running')
-    return warning(check, found, 'the node is not running: start it and run doctor again');
+  if (status?.state !== 'running') {
+    // It may be a former validator, and no other way to start it looks for a second signer.
+    const start = `hoodcloud-agent start-node ${config.binary_name}`;
+    const todo = `the node is not running, and \`hoodcloud-agent status\` says if it must stay down; if it should run: ${start}`;
+    return warning(check, found, todo);
+  }
   const todo =
     'wait if the node is starting; if the port has changed, run `hoodcloud-agent refresh`; otherwise correct its URL or auth in agent.yaml';
   return trouble(check, found, todo);

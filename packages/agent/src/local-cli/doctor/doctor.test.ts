@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
+import { checkEndpoints } from './check-components.ts';
 import { doctorText, examineHost } from './doctor.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -167,6 +168,13 @@ it.each(Object.keys(HARMS))('reports %s, with a fix', async (name) => {
   } finally {
     await heal();
   }
+});
+
+it('advises only the start that checks for a second signer', async () => {
+  const [component] = host.config.components;
+  const config = { ...component, endpoints: { rpc: { url: 'http://127.0.0.1:1' } }, metrics_url: null };
+  const findings = await checkEndpoints({ components: [{ config, status: { state: 'stopped' } }] });
+  expect(findings.map(({ todo }) => todo)).toEqual([expect.stringMatching(/must stay down.*start-node node\b/)]);
 });
 
 it('reports that the agent is not running', async () => {

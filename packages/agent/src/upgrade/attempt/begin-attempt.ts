@@ -40,7 +40,7 @@ export async function findBeforeState(service: ManagedService, stableMs: number)
   if (status.held && !intent.isFenced) {
     throw new AgentError(
       'host_unsettled',
-      `${service.parts.runtime.serviceName()} is still held down by an earlier attempt that could not be undone: fix it, start it, then try again`,
+      `${service.parts.runtime.serviceName()} is still held down by an earlier attempt that could not be undone: repair it as \`hoodcloud-agent doctor\` says, then try again`,
     );
   }
   const { mainPid, mainPidStartedAt, installedChecksum, runningChecksum } = status;
