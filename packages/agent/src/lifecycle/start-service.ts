@@ -14,7 +14,7 @@ import { type Start, type StartBudgets, startFailed, watchNode } from './watch-n
 
 /** How long after the agent's start a validator's start waits for the control plane. */
 export const FIRST_CONTACT_MS = 30_000;
-/** Longer than a reboot. After that, somebody may have failed over. */
+/** Longer than a restart of the agent. After that, somebody may have failed over. */
 const LONG_DOWN_MS = 300_000;
 
 export interface StartRequest extends Pick<Start, 'budgets' | 'before'>, KeyCheck {
@@ -133,8 +133,11 @@ async function awaitRules(service: ManagedService): Promise<void> {
   const { firstContact, now } = service.parts;
   if (firstContact === undefined || !service.isValidator || !(await service.shouldRun()) || (await firstContact()))
     return;
-  const { state, sinceMs } = await service.current();
-  if (state === 'restart' && now() - sinceMs > LONG_DOWN_MS) await service.set('unconfirmed');
+  const boot = await bootId();
+  const { state, sinceMs, downInBootId = boot } = await service.current();
+  // A failover takes only seconds, and nobody could stop the node on a host that was off.
+  const mayHaveMoved = downInBootId !== boot || now() - sinceMs > LONG_DOWN_MS;
+  if (state === 'restart' && mayHaveMoved) await service.set('unconfirmed');
 }
 
 /** A person's start ends every reason to stay down, except that the key's holder is not known to be stopped. */

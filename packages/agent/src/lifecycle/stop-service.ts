@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { type StopOccasion, shouldRun, stateAtStop, whyDown, withState } from '@hoodcloud/domain/guards/run-intent';
 import { AgentError } from '../errors/agent-error.ts';
-import { sendSignal } from '../host/process-table.ts';
+import { bootId, sendSignal } from '../host/process-table.ts';
 import { noteProgress } from '../host/work-progress.ts';
 import { type RuntimeStatus, ServiceRemoved } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
@@ -83,7 +83,12 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: S
     isDisabledValidator: service.isValidator && isFailedAndDisabled(status),
     hasNewKey: await service.hasNewKey(),
   });
-  await service.parts.intent.write({ ...withState(intent, state, service.parts.now()), isFenced: undefined });
+  const downInBootId = (intent.state === 'restart' && intent.downInBootId) || (await bootId());
+  await service.parts.intent.write({
+    ...withState(intent, state, service.parts.now()),
+    isFenced: undefined,
+    downInBootId,
+  });
 }
 
 /** Why a node that is stopped now would not be started again; null if it would. Changes nothing. */

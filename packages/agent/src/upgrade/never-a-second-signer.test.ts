@@ -1,7 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
-import { describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { bootId } from '../host/process-table.ts';
 import { writeStateJson } from '../host/record-file.ts';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
@@ -10,6 +11,9 @@ import { stopService } from '../lifecycle/stop-service.ts';
 import { AT_FORK, at, NAMED, STAYED_DOWN, validator } from '../testing/upgrade/validator-scene.ts';
 
 const { UPGRADE, COMPENSATE } = Operation;
+
+vi.mock('../host/process-table.ts', { spy: true });
+afterEach(() => vi.mocked(bootId).mockReset());
 
 describe('a validator whose key a standby has loaded', () => {
   it.each([
@@ -268,9 +272,43 @@ describe('a validator whose host died in mid-upgrade', () => {
   });
 
   it.each([
+    ['after:stop_node', UPGRADE, {}],
+    ['after:install_artifact', UPGRADE, {}],
+    ['after:install_artifact', UPGRADE, AT_FORK],
+  ])('is not started without a control plane, however soon it boots (%s, %#)', async (point, operation, fields) => {
+    const { agent } = await validator();
+    agent.firstContact = async () => false;
+    await agent.dieAt(point, operation, fields);
+    vi.mocked(bootId).mockResolvedValue('the next boot');
+    expect(await agent.resume()).toMatchObject({ leftStopped: true });
+    expect([agent.starts(), (await agent.service().stored()).state]).toEqual([0, 'unconfirmed']);
+  });
+
+  it('is started once the control plane knows of no other signer', async () => {
+    const { agent } = await validator();
+    agent.firstContact = async () => true;
+    await agent.dieAt('after:install_artifact', UPGRADE, {});
+    vi.mocked(bootId).mockResolvedValue('the next boot');
+    await agent.resume();
+    expect(agent.starts()).toBe(1);
+  });
+});
+
+describe('a validator without a control plane', () => {
+  it('crosses its fork although its host has booted since its last upgrade', async () => {
+    const { agent } = await validator();
+    await agent.send(UPGRADE, {});
+    await agent.send(COMPENSATE, {});
+    agent.firstContact = async () => false;
+    vi.mocked(bootId).mockResolvedValue('the next boot');
+    await agent.send(UPGRADE, { ...AT_FORK, attemptId: 'fork' });
+    expect(agent.starts()).toBe(3);
+  });
+
+  it.each([
     [10_000, 1],
     [3_600_000, 0],
-  ])('and returns after %d ms without a control plane is started %d times', async (awayMs, starts) => {
+  ])('whose agent returns in mid-upgrade after %d ms is started %d times', async (awayMs, starts) => {
     const { agent } = await validator();
     agent.firstContact = async () => {
       agent.clockAheadMs = awayMs;
@@ -302,9 +340,7 @@ describe('the state of an agent that stored no run intent', () => {
 describe('an upgrade that is resumed after a failover', () => {
   async function resumedAfter(point) {
     const { agent, ban, fail } = await validator();
-    await new Promise((died) => {
-      void agent.send(UPGRADE, {}, async (reached) => reached === point && new Promise(died));
-    });
+    await agent.dieAt(point, UPGRADE, {});
     if (agent.starts() > 0) fail();
     await ban();
     const result = await agent.resume();

@@ -18,6 +18,8 @@ export interface RunIntent {
   readonly asksUntilMs?: number | undefined;
   /** The last boot of the host whose start of the service has been checked. */
   readonly bootId?: string | undefined;
+  /** The boot of the host in which the agent took it down. It counts only in the state `restart`. */
+  readonly downInBootId?: string | undefined;
   /** When its last process began, unless that was a start at boot which has not been accepted. */
   readonly startedAtMs?: number | undefined;
   /** When the agent began to stop it after a start at boot, which may have signed. It lasts as long as `state`. */
@@ -41,7 +43,8 @@ const WHY_DOWN = {
   safety_stop: (detail: string) => `it stopped itself for safety (${detail}), so its keys may be in use elsewhere`,
   duplicate_key: (detail: string) => `${detail} has loaded the same validator key`,
   key_replaced: () => 'it was given another validator key after its last start, and that key may be in use elsewhere',
-  unconfirmed: () => 'it was down for long, and the control plane could not be asked whether a standby has taken over',
+  unconfirmed: () =>
+    'its upgrade was interrupted, and the control plane could not be asked whether a standby took over',
 };
 
 export function shouldRun({ state }: Pick<RunIntent, 'state'>): boolean {

@@ -79,11 +79,15 @@ export class ConfigAgent {
 
   /** Abandons the command at a fault point, as a killed agent does, and then starts the agent again. */
   async crashAt(point: string, operation: Operation, fields: Fields): Promise<CommandResult | undefined> {
+    await this.dieAt(point, operation, fields);
+    return this.resume();
+  }
+
+  async dieAt(point: string, operation: Operation, fields: Fields): Promise<void> {
     await new Promise<void>((died, failed) => {
       const die: FaultPoint = (reached) => (reached === point ? new Promise(() => died()) : Promise.resolve());
       this.send(operation, fields, die).then(() => failed(new Error(`${point} was never reached`)), failed);
     });
-    return this.resume();
   }
 
   /** Starts the agent, and lets it finish what was interrupted. */
