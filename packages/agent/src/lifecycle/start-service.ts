@@ -131,8 +131,7 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
 /** While a host is away, its validator may be failed over, and the rules on its disk do not show that. */
 async function awaitRules(service: ManagedService): Promise<void> {
   const { firstContact, now } = service.parts;
-  if (firstContact === undefined || !service.isValidator || !(await service.shouldRun()) || (await firstContact()))
-    return;
+  if (!service.isValidator || !(await service.shouldRun()) || (await firstContact?.())) return;
   const boot = await bootId();
   const { state, sinceMs, downInBootId = boot } = await service.current();
   // A failover takes only seconds, and nobody could stop the node on a host that was off.

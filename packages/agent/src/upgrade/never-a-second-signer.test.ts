@@ -284,6 +284,14 @@ describe('a validator whose host died in mid-upgrade', () => {
     expect([agent.starts(), (await agent.service().stored()).state]).toEqual([0, 'unconfirmed']);
   });
 
+  it('is not started by a command that works without the agent, and so cannot ask', async () => {
+    const { agent } = await validator();
+    await agent.dieAt('after:install_artifact', UPGRADE, {});
+    vi.mocked(bootId).mockResolvedValue('the next boot');
+    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+    expect(await startService(agent.service(), { purpose: 'undo', wanted: null, budgets })).toBe('left_down');
+  });
+
   it('is started once the control plane knows of no other signer', async () => {
     const { agent } = await validator();
     agent.firstContact = async () => true;
