@@ -327,8 +327,9 @@ describe('a node with drain hooks and a migration', () => {
       'stays out after %s until it has caught up, also with a new agent',
       async (name) => {
         await whileBehind(Operation[name]);
-        expect(timesPutBack()).toBe(0);
-        expect(rotation.report()).toMatchObject({ state: 'returning', reason: '900 blocks behind' });
+        // A drain ends only at the next look, so that no reading from before the restart puts the node back.
+        await until('the next look', async () => rotation.report()?.reason === '900 blocks behind');
+        expect([timesPutBack(), rotation.report()?.state]).toEqual([0, 'returning']);
         await startAgent({ hasEndpoint: false });
         await catchesUpUntil(() => rotation.report() === undefined);
         expect(timesPutBack()).toBe(1);
