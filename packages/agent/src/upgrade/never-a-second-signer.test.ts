@@ -1,8 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import { bootId } from '../host/process-table.ts';
+import { describe, expect, it } from 'vitest';
 import { writeStateJson } from '../host/record-file.ts';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
@@ -12,8 +11,12 @@ import { AT_FORK, at, NAMED, STAYED_DOWN, validator } from '../testing/upgrade/v
 
 const { UPGRADE, COMPENSATE } = Operation;
 
-vi.mock('../host/process-table.ts', { spy: true });
-afterEach(() => vi.mocked(bootId).mockReset());
+/** Makes what the agent has stored about its last stop date from another boot. */
+async function reboot(agent) {
+  const { intent } = agent.service().parts;
+  const stored = intent.read();
+  await intent.write({ ...stored, downInBootId: stored.downInBootId && 'earlier' });
+}
 
 describe('a validator whose key a standby has loaded', () => {
   it.each([
@@ -279,7 +282,7 @@ describe('a validator whose host died in mid-upgrade', () => {
     const { agent } = await validator();
     agent.firstContact = async () => false;
     await agent.dieAt(point, operation, fields);
-    vi.mocked(bootId).mockResolvedValue('the next boot');
+    await reboot(agent);
     expect(await agent.resume()).toMatchObject({ leftStopped: true });
     expect([agent.starts(), (await agent.service().stored()).state]).toEqual([0, 'unconfirmed']);
   });
@@ -287,7 +290,7 @@ describe('a validator whose host died in mid-upgrade', () => {
   it('is not started by a command that works without the agent, and so cannot ask', async () => {
     const { agent } = await validator();
     await agent.dieAt('after:install_artifact', UPGRADE, {});
-    vi.mocked(bootId).mockResolvedValue('the next boot');
+    await reboot(agent);
     const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
     expect(await startService(agent.service(), { purpose: 'undo', wanted: null, budgets })).toBe('left_down');
   });
@@ -296,7 +299,7 @@ describe('a validator whose host died in mid-upgrade', () => {
     const { agent } = await validator();
     agent.firstContact = async () => true;
     await agent.dieAt('after:install_artifact', UPGRADE, {});
-    vi.mocked(bootId).mockResolvedValue('the next boot');
+    await reboot(agent);
     await agent.resume();
     expect(agent.starts()).toBe(1);
   });
@@ -308,7 +311,7 @@ describe('a validator without a control plane', () => {
     await agent.send(UPGRADE, {});
     await agent.send(COMPENSATE, {});
     agent.firstContact = async () => false;
-    vi.mocked(bootId).mockResolvedValue('the next boot');
+    await reboot(agent);
     await agent.send(UPGRADE, { ...AT_FORK, attemptId: 'fork' });
     expect(agent.starts()).toBe(3);
   });
