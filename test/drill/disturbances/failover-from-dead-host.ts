@@ -1,4 +1,4 @@
-import { promoteStandby, retireValidator } from '../run/fail-over.ts';
+import { disableValidator, promoteStandby, retireValidator } from '../run/fail-over.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
 /**
@@ -10,10 +10,7 @@ export const disturbance: Disturbance = {
   hits: 'host',
   circumstances: [],
   seconds: 0,
-  async equip(host) {
-    if (host.name === 'validator') await host.sh('systemctl disable -q forkd || docker update --restart=no forkd');
-    return '';
-  },
+  equip: disableValidator,
   async begin(run) {
     const { runtime, host, server } = run.fleet;
     const old = host('validator');
@@ -22,7 +19,7 @@ export const disturbance: Disturbance = {
     await promoteStandby(run);
     await old.cut(['-d', server.host.ip]);
     await old.boot();
-    await run.wait(60); // longer than an agent waits for the server
+    await run.wait(150); // longer than an agent waits for the server
     await old.heal();
     await retireValidator(run, runtime.stop);
     for (const end of ends) end();

@@ -27,7 +27,7 @@ export interface FleetOptions {
   /** As CometBFT advises. A node that reaches its peer again while that one is stopping may never dial it afterwards. */
   readonly dialsBothWays: boolean;
   /** Runs on each of our hosts before it joins. @returns further flags for the join line */
-  readonly equip: (host: Host) => Promise<string>;
+  readonly equip: (host: Host, runtime: Runtime) => Promise<string>;
   readonly onNotification: (type: string) => void;
   /** Registers a step of the clean-up, which also follows a failed start. */
   readonly defer: (step: () => unknown) => void;
@@ -77,7 +77,7 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
   const add = async (name: string): Promise<void> => {
     await runtime.install(host(name), node(name));
     await site.beTrustedBy(host(name), 'hoodcloud-agent');
-    const flags = await options.equip(host(name));
+    const flags = await options.equip(host(name), runtime);
     await until(`a block on ${name}`, async () => (await height(node(name).rpcUrl)) > 1);
     await host(name).sh(
       `${server.joinLine} --chain ${CHAIN} ${SENTRIES.includes(name) ? '--node-type sentry' : ''} ${flags}`,

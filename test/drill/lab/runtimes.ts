@@ -42,6 +42,8 @@ export interface Runtime {
   /** A stop that also removes the container, and the start after it. */
   readonly down?: string;
   readonly up?: string;
+  /** It goes on running, but would not start at boot. */
+  readonly disable: string;
   /** The node dies, and is then kept from starting by itself. */
   readonly failAndDisable: string;
 }
@@ -61,6 +63,7 @@ export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
     },
     start: `systemctl start ${unit}`,
     stop: `systemctl stop ${unit}`,
+    disable: `systemctl disable -q ${unit}`,
     failAndDisable: `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' >${dropIn}/give-up.conf
       systemctl disable -q ${unit}; systemctl kill -s KILL ${unit} || true
       sleep 1; rm ${dropIn}/give-up.conf; systemctl daemon-reload`,
@@ -100,6 +103,7 @@ export async function compose({ image }: Forkd, lab: HostLab, registry: TestRegi
     stop: 'docker stop forkd',
     down: `docker-compose -f ${COMPOSE_FILE} down`,
     up: `docker-compose -f ${COMPOSE_FILE} up -d`,
+    disable: 'docker update --restart=no forkd',
     // Docker would record its own `kill` as a stop by hand.
     failAndDisable: `docker update --restart=no forkd; pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`,
   };

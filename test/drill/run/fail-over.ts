@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
+import type { Runtime } from '../lab/runtimes.ts';
 import type { Run } from './run.ts';
 
 const FILES = ['config/priv_validator_key.json', 'data/priv_validator_state.json'];
@@ -11,6 +13,12 @@ export async function failOver(run: Run, takeDown: string): Promise<void> {
   await retireValidator(run, takeDown);
   await promoteStandby(run);
   end();
+}
+
+/** For `equip`: after a boot, only the validator's agent could start it. */
+export async function disableValidator(host: Host, runtime: Runtime): Promise<string> {
+  if (host.name === 'validator') await host.sh(runtime.disable);
+  return '';
 }
 
 export async function retireValidator(run: Run, takeDown: string): Promise<void> {

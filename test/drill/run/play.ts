@@ -36,7 +36,8 @@ export async function play(
       ...tools,
       runtime: scenario.runtime,
       dialsBothWays: scenario.release !== 'refuses-peers', // a sentry that dials its validator would hide that fault
-      equip: async (host) => (await Promise.all([operation, ...strikes].map((part) => part.equip?.(host)))).join(' '),
+      equip: async (host, runtime) =>
+        (await Promise.all([operation, ...strikes].map((part) => part.equip?.(host, runtime)))).join(' '),
       onNotification: (type) => history.notifications.push({ at: history.samples.at(-1)?.at ?? 0, type }),
       defer: (step) => cleanUp.push(step),
     });

@@ -1,5 +1,6 @@
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import type { Circumstance } from '../history/history.ts';
+import type { Runtime } from '../lab/runtimes.ts';
 import type { ReleaseKind } from './releases.ts';
 import type { Run } from './run.ts';
 
@@ -8,7 +9,7 @@ export type Moment = 'before' | 'armed' | 'swap' | 'start' | 'check';
 
 interface Part {
   /** Runs on each of our hosts before it joins. @returns further flags for the join line */
-  equip?(host: Host): Promise<string>;
+  equip?(host: Host, runtime: Runtime): Promise<string>;
 }
 
 /** What the operator wants. Each file in `operations` exports one as `operation`. */
