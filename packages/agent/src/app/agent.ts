@@ -188,6 +188,7 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
     return new DiskRecovery({ environment, handler, component, runsAttempts, isStaged });
   });
   const hand: LocalRollback = new LocalRollback({
+    firstContact: services.firstContact,
     store,
     handler,
     now: Date.now,

@@ -1,12 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentError } from '../errors/agent-error.ts';
+import { bootId } from '../host/process-table.ts';
 import type { ManagedService } from './managed-service.ts';
 import type { Start } from './watch-node.ts';
 
 /** Enough for the heartbeats of both hosts of a failover, and for the answer of the control plane. */
-const KEY_CHECK_MS = 20_000;
+const BY_HAND_MS = 20_000;
+/** The control plane may have gone off with this host, and other agents then need a minute to find it again. */
+export const AFTER_INTERRUPTION_MS = 120_000;
 /** The request must last until the node runs, because it keeps the key's other nodes from being confirmed. */
-const REQUEST_MS = 120_000;
+const UNTIL_RUNNING_MS = 100_000;
+/** Longer than a restart of the agent. After that, somebody may have failed over. */
+const LONG_DOWN_MS = 300_000;
 
 export interface KeyCheck extends Pick<Start, 'onProgress'> {
   /** For a start by hand: a key that the control plane has not confirmed is refused, instead of a warning. */
@@ -15,35 +20,71 @@ export interface KeyCheck extends Pick<Start, 'onProgress'> {
 
 /** The lack of a ban proves nothing if the key was copied a moment ago, or the agent has been out of touch. */
 export async function awaitKeyCheck(service: ManagedService, { onProgress, needsKeyCheck }: KeyCheck): Promise<void> {
-  const { now, intent, keys, rules, runtime } = service.parts;
+  const { keys, runtime } = service.parts;
   const wasHeldForKey = ['key_replaced', 'duplicate_key'].includes((await service.stored()).state);
   const maySign = service.isValidator || wasHeldForKey || (await service.hasNewKey());
   if (!maySign || (await runtime.status()).state !== 'stopped') return;
+  // It waits out a ban, which may be about to end if the other node was stopped just now.
+  const answer = await askAboutKey(service, BY_HAND_MS, onProgress);
+  if (answer === 'called_off')
+    throw new AgentError('key_unconfirmed', `the start of ${runtime.serviceName()} was called off by another command`);
+  if (answer !== 'none') return;
+  const doubt = 'the control plane has not confirmed that its validator key is unused, and two signers get it slashed';
+  // Without a key file that can be read, it may have a remote signer, or be a component that does not sign.
+  if (!(needsKeyCheck && (await keys?.nextKeys())?.length))
+    return onProgress(0, `Warning: ${runtime.serviceName()} is started, but ${doubt}.`);
+  throw new AgentError(
+    'key_unconfirmed',
+    `${runtime.serviceName()} was not started, because ${doubt}. The chain's other nodes must be online, and none with that key may be starting. If you know that no other node runs with the key, add --force`,
+  );
+}
+
+/** Whether an upgrade has had a validator down while no agent ran, so that its standby may have taken over. */
+export async function wasInterrupted(service: ManagedService): Promise<boolean> {
+  if (!service.isValidator) return false;
+  const boot = await bootId();
+  const { state, sinceMs, downInBootId = boot } = await service.stored();
+  // A failover takes only seconds, and nobody could stop the node on a host that was off.
+  return state === 'restart' && (downInBootId !== boot || performance.timeOrigin - sinceMs > LONG_DOWN_MS);
+}
+
+/** Marks a validator that was interrupted as `unconfirmed`, unless the control plane says who has its key. */
+export async function checkAfterInterruption(service: ManagedService, { onProgress }: KeyCheck): Promise<void> {
+  const { firstContact, runtime } = service.parts;
+  if ((await runtime.status()).state === 'running') return;
+  // A standby that has taken over keeps the key, even if it is stopped a moment later.
+  const wasTakenOver = (): boolean => service.ban !== null && !service.ban.isOutdated;
+  // Only a running agent has a connection.
+  const answer = firstContact ? await askAboutKey(service, AFTER_INTERRUPTION_MS, onProgress, wasTakenOver) : 'none';
+  if (answer === 'free' || (await service.current()).state !== 'restart') return;
+  await service.set(service.ban ? 'duplicate_key' : 'unconfirmed', service.ban?.holder);
+}
+
+async function askAboutKey(
+  service: ManagedService,
+  waitMs: number,
+  onProgress: KeyCheck['onProgress'],
+  givesUp = (): boolean => false,
+): Promise<'free' | 'banned' | 'none' | 'called_off'> {
+  const { now, intent, keys, rules } = service.parts;
   const key = (await keys?.nextKeys())?.[0];
   const known = rules.read();
   // An earlier confirmation does not count.
   if (known) await rules.write({ validator: known.validator, bans: known.bans });
-  await intent.write({ ...(await service.stored()), asksUntilMs: now() + REQUEST_MS });
+  const endMs = now() + waitMs;
+  await intent.write({ ...(await service.stored()), asksUntilMs: endMs + UNTIL_RUNNING_MS });
   const isChecked = (): boolean => rules.read()?.checkedKeys?.some((one) => !key || one === key) === true;
-  const endMs = now() + KEY_CHECK_MS;
   onProgress(0, 'Waiting for the control plane to confirm that no other node uses the validator key.');
+  const isFree = (): boolean => isChecked() && service.ban === null;
   const isWanted = (): boolean => intent.read()?.asksUntilMs !== undefined;
-  // A ban may be about to end, if the other node was stopped just now.
-  while (isWanted() && !(isChecked() && service.ban === null) && now() < endMs) await sleep(100);
-  if (!isWanted())
-    throw new AgentError('key_unconfirmed', `the start of ${runtime.serviceName()} was called off by another command`);
-  if (isChecked() || service.ban !== null) return;
-  const doubt = 'the control plane has not confirmed that its validator key is unused, and two signers get it slashed';
-  // Without a key file that can be read, it may have a remote signer, or be a component that does not sign.
-  if (!(needsKeyCheck && key)) return onProgress(0, `Warning: ${runtime.serviceName()} is started, but ${doubt}.`);
-  throw new AgentError(
-    'key_unconfirmed',
-    `${runtime.serviceName()} was not started, because ${doubt}. The agents of all nodes with that key must be online, and no other may be starting. If you know that no other node runs with the key, add --force`,
-  );
+  while (isWanted() && !isFree() && !givesUp() && now() < endMs) await sleep(100);
+  if (!isWanted()) return 'called_off';
+  if (service.ban !== null) return 'banned';
+  return isChecked() ? 'free' : 'none';
 }
 
 /** A start that is still waiting then fails. */
 export async function endKeyCheck({ parts: { intent } }: ManagedService): Promise<void> {
   const stored = intent.read();
-  if (stored) await intent.write({ ...stored, asksUntilMs: undefined });
+  if (stored?.asksUntilMs !== undefined) await intent.write({ ...stored, asksUntilMs: undefined });
 }

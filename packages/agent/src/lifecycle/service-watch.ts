@@ -5,9 +5,10 @@ import { oneAtATime, pause, untilTick } from '../host/timers.ts';
 import { checkBootStart, StopFailed } from './boot-start.ts';
 import { followService } from './keep-down.ts';
 import type { ManagedService, WatchDuring } from './managed-service.ts';
-import { FIRST_CONTACT_MS } from './start-service.ts';
 import { rulesFile } from './state-file.ts';
 
+/** How long after the agent's start a validator's start waits for the control plane. */
+const FIRST_CONTACT_MS = 30_000;
 const POLL_MS = 2_000;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
 const QUIET_MS = 30_000;

@@ -8,14 +8,16 @@ import { isGone, type RuntimeStatus } from '../runtime/contract/runtime-adapter.
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
 import { unlessForeignKey } from './foreign-key.ts';
 import { keepDown } from './keep-down.ts';
-import { awaitKeyCheck, endKeyCheck, type KeyCheck } from './key-check.ts';
+import {
+  AFTER_INTERRUPTION_MS,
+  awaitKeyCheck,
+  checkAfterInterruption,
+  endKeyCheck,
+  type KeyCheck,
+  wasInterrupted,
+} from './key-check.ts';
 import type { ManagedService, StartCheck } from './managed-service.ts';
 import { type Start, type StartBudgets, startFailed, watchNode } from './watch-node.ts';
-
-/** How long after the agent's start a validator's start waits for the control plane. */
-export const FIRST_CONTACT_MS = 30_000;
-/** Longer than a restart of the agent. After that, somebody may have failed over. */
-const LONG_DOWN_MS = 300_000;
 
 export interface StartRequest extends Pick<Start, 'budgets' | 'before'>, KeyCheck {
   readonly purpose: Purpose;
@@ -31,7 +33,7 @@ export type StartResult = 'running' | 'activating' | 'left_down' | 'stopped_by_h
 
 /** The longest that a start takes: a node that appears at the end of `startMs` still gets its stable time. */
 export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
-  return FIRST_CONTACT_MS + startMs + stableMs;
+  return AFTER_INTERRUPTION_MS + startMs + stableMs;
 }
 
 /**
@@ -43,7 +45,7 @@ export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
 export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
   const isAutomatic = applies('run_intent', request.purpose);
   try {
-    await (isAutomatic ? awaitRules(service) : takeOver(service, request));
+    await (isAutomatic ? awaitRules(service, request) : takeOver(service, request));
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
   } catch (error) {
     if (request.purpose === 'undo' && describeError(error).code === 'key_replaced') return 'left_down';
@@ -52,7 +54,7 @@ export async function startService(service: ManagedService, request: StartReques
     await service.set('stopped');
     return 'stopped_by_hand';
   } finally {
-    if (!isAutomatic) await endKeyCheck(service);
+    await endKeyCheck(service);
   }
 }
 
@@ -129,14 +131,9 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
 }
 
 /** While a host is away, its validator may be failed over, and the rules on its disk do not show that. */
-async function awaitRules(service: ManagedService): Promise<void> {
-  const { firstContact, now } = service.parts;
-  if (!service.isValidator || !(await service.shouldRun()) || (await firstContact?.())) return;
-  const boot = await bootId();
-  const { state, sinceMs, downInBootId = boot } = await service.current();
-  // A failover takes only seconds, and nobody could stop the node on a host that was off.
-  const mayHaveMoved = downInBootId !== boot || now() - sinceMs > LONG_DOWN_MS;
-  if (state === 'restart' && mayHaveMoved) await service.set('unconfirmed');
+async function awaitRules(service: ManagedService, request: StartRequest): Promise<void> {
+  if (await wasInterrupted(service)) await checkAfterInterruption(service, request);
+  else if (service.isValidator && (await service.shouldRun())) await service.parts.firstContact?.();
 }
 
 /** A person's start ends every reason to stay down, except that the key's holder is not known to be stopped. */

@@ -7,7 +7,7 @@ import { noteProgress } from '../host/work-progress.ts';
 import { type RuntimeStatus, ServiceRemoved } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
 import { POLL_MS } from './first-key.ts';
-import { endKeyCheck } from './key-check.ts';
+import { endKeyCheck, wasInterrupted } from './key-check.ts';
 import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
 
 /** `named`: a person was told that the node is down. `halted`: it is down for its fork. */
@@ -96,6 +96,9 @@ export async function whyStaysDown(service: ManagedService, kind: StopOccasion['
   const [ban, { isValidator }] = [service.banFor(kind === 'halt' ? 'arming' : 'upgrade'), service];
   if (ban !== null) return whyDown({ state: 'duplicate_key', detail: ban.holder });
   const { intent, status } = await service.peek();
+  // Only a running agent can ask the control plane.
+  if (intent.state === 'restart' && !service.parts.firstContact && (await wasInterrupted(service)))
+    return whyDown({ ...intent, state: 'unconfirmed' });
   const isDisabledValidator = isValidator && isFailedAndDisabled(status);
   const hasNewKey = await service.hasNewKey();
   return whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator, hasNewKey }) });

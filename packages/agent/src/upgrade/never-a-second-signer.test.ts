@@ -11,13 +11,6 @@ import { AT_FORK, at, NAMED, STAYED_DOWN, validator } from '../testing/upgrade/v
 
 const { UPGRADE, COMPENSATE } = Operation;
 
-/** Makes what the agent has stored about its last stop date from another boot. */
-async function reboot(agent) {
-  const { intent } = agent.service().parts;
-  const stored = intent.read();
-  await intent.write({ ...stored, downInBootId: stored.downInBootId && 'earlier' });
-}
-
 describe('a validator whose key a standby has loaded', () => {
   it.each([
     ['a patch', NAMED],
@@ -265,69 +258,6 @@ it('a stop by hand calls off a start that is waiting for the control plane', asy
   await expect(start).rejects.toThrow('called off');
   await stopped;
   expect(agent.starts()).toBe(0);
-});
-
-describe('a validator whose host died in mid-upgrade', () => {
-  it('is not started before the control plane has had its say', async () => {
-    const { agent, ban } = await validator();
-    agent.firstContact = () => ban().then(() => true);
-    expect(await agent.crashAt('after:install_artifact', UPGRADE, {})).toMatchObject(STAYED_DOWN);
-  });
-
-  it.each([
-    ['after:stop_node', UPGRADE, {}],
-    ['after:install_artifact', UPGRADE, {}],
-    ['after:install_artifact', UPGRADE, AT_FORK],
-  ])('is not started without a control plane, however soon it boots (%s, %#)', async (point, operation, fields) => {
-    const { agent } = await validator();
-    agent.firstContact = async () => false;
-    await agent.dieAt(point, operation, fields);
-    await reboot(agent);
-    expect(await agent.resume()).toMatchObject({ leftStopped: true });
-    expect([agent.starts(), (await agent.service().stored()).state]).toEqual([0, 'unconfirmed']);
-  });
-
-  it('is not started by a command that works without the agent, and so cannot ask', async () => {
-    const { agent } = await validator();
-    await agent.dieAt('after:install_artifact', UPGRADE, {});
-    await reboot(agent);
-    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
-    expect(await startService(agent.service(), { purpose: 'undo', wanted: null, budgets })).toBe('left_down');
-  });
-
-  it('is started once the control plane knows of no other signer', async () => {
-    const { agent } = await validator();
-    agent.firstContact = async () => true;
-    await agent.dieAt('after:install_artifact', UPGRADE, {});
-    await reboot(agent);
-    await agent.resume();
-    expect(agent.starts()).toBe(1);
-  });
-});
-
-describe('a validator without a control plane', () => {
-  it('crosses its fork although its host has booted since its last upgrade', async () => {
-    const { agent } = await validator();
-    await agent.send(UPGRADE, {});
-    await agent.send(COMPENSATE, {});
-    agent.firstContact = async () => false;
-    await reboot(agent);
-    await agent.send(UPGRADE, { ...AT_FORK, attemptId: 'fork' });
-    expect(agent.starts()).toBe(3);
-  });
-
-  it.each([
-    [10_000, 1],
-    [3_600_000, 0],
-  ])('whose agent returns in mid-upgrade after %d ms is started %d times', async (awayMs, starts) => {
-    const { agent } = await validator();
-    agent.firstContact = async () => {
-      agent.clockAheadMs = awayMs;
-      return false;
-    };
-    await agent.crashAt('after:install_artifact', UPGRADE, {});
-    expect(agent.starts()).toBe(starts);
-  });
 });
 
 describe('the state of an agent that stored no run intent', () => {

@@ -21,8 +21,8 @@ const signing = (ids: string[]) =>
 const down = (crashed: boolean) => componentReport({ active: false, crashed, mainPid: 0, runningChecksum: '' });
 const UNREADABLE = { ...down(false), metricsError: "the component's status can't be read: Docker does not answer" };
 
-/** A validator has crashed, and its standby runs with these local keys. */
-async function failover(keys: string[]) {
+/** A validator has crashed, and its standby runs. */
+async function failover(keys: string[], standbyKeys = keys) {
   const chain = randomUUID();
   const join = async (name: string) => {
     const node = await fixture.joinedNode({
@@ -39,12 +39,19 @@ async function failover(keys: string[]) {
       await eventually(async () => expect(await stored()).toHaveLength(length + 1));
     };
     const rules = () => agent.heard.findLast(({ message }) => message.case === 'startRules')?.message.value;
-    return { ...node, report, rules, bans: () => rules()?.bans };
+    const nextRules = async () => {
+      // The first of these may have been on its way already.
+      for (let round = 0; round < 2; round += 1) {
+        const heard = rules();
+        await eventually(() => expect(rules()).not.toBe(heard));
+      }
+    };
+    return { ...node, report, rules, nextRules, bans: () => rules()?.bans };
   };
   const [old, standby] = [await join('old'), await join('standby')];
   await old.report(signing(keys));
   await old.report(down(true));
-  await standby.report(signing(keys));
+  await standby.report(signing(standbyKeys));
   const ban = { binaryName: 'cometbft', holder: `standby-${chain}`, holderRuns: true };
   return {
     old,
@@ -116,11 +123,30 @@ it.each([
     await standby.report(report);
     await old.report(asking('AA'));
     if (reportsAgain) await standby.report(report);
-    // The first of these may have been on its way already.
-    for (let round = 0; round < 2; round += 1) {
-      const heard = old.rules();
-      await eventually(() => expect(old.rules()).not.toBe(heard));
-    }
+    await old.nextRules();
+    expect(old.rules()).toMatchObject({ bans: [], checkedKeys: expected });
+  },
+);
+
+it.each([
+  ['has been silent since the validator last signed', 0, null, []],
+  ['runs, and does not name its key yet', 0, componentReport({}), []],
+  ['cannot be read', 0, UNREADABLE, []],
+  ['runs with its own key', 0, signing(['BB']), ['AA']],
+  ['is stopped', 0, down(false), ['AA']],
+  ['was offline long before', 3_600, null, ['AA']],
+])(
+  'confirms a key only if no other node of the chain can have been given it unseen: a standby %s',
+  async (_, silentSeconds, report, expected) => {
+    const { old, standby } = await failover(['AA'], ['BB']);
+    await fixture.db
+      .updateTable('node_components')
+      .set({ updated_at: new Date(Date.now() - silentSeconds * 1000) })
+      .where('node_id', '=', standby.nodeId)
+      .execute();
+    await old.report(asking('AA'));
+    if (report) await standby.report(report);
+    await old.nextRules();
     expect(old.rules()).toMatchObject({ bans: [], checkedKeys: expected });
   },
 );

@@ -1,10 +1,4 @@
-import {
-  isKeyFree,
-  type KeyHolder,
-  type KeyRequest,
-  type StartBan,
-  startBanOf,
-} from '@hoodcloud/domain/guards/start-ban';
+import { type KeyHolder, type StartBan, startBanOf } from '@hoodcloud/domain/guards/start-ban';
 import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
@@ -70,41 +64,6 @@ export async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<M
       ? { ...row, state: 'starting', isReporting: true, isPresumed: true }
       : row;
   return new Map(rows.map((row) => [`${row.nodeId} ${row.binaryName}`, presumed(row)]));
-}
-
-/** A component that a person is starting. */
-export interface StartRequest extends KeyRequest {
-  readonly binaryName: string;
-  /** Its first local key; empty if it has none. */
-  readonly key: string;
-}
-
-export async function loadStartRequests(db: Db): Promise<StartRequest[]> {
-  // Only the last two heartbeats count, so that a request that is repeated needs new reports too.
-  const { rows } = await sql<StartRequest>`
-    select c.node_id as "nodeId", c.binary_name as "binaryName", coalesce(c.local_keys[1], '') as key,
-           (extract(epoch from beats.asked_at) * 1000)::float8 as "askedAt"
-      from node_components c
-     cross join lateral (
-        select min(at) filter (where asks) as asked_at, max(at) filter (where asks) = max(at) as still_asks
-          from (select h.received_at as at,
-                       h.components @> jsonb_build_array(jsonb_build_object('binary_name', c.binary_name, 'asks_to_start', true)) as asks
-                  from node_heartbeats h where h.node_id = c.node_id order by h.received_at desc limit 2) latest) beats
-     where not c.active and beats.still_asks`.execute(db);
-  return rows;
-}
-
-/** By node id, for every node that asks: the keys with which it may start. */
-export function checkedKeysOf(requests: readonly StartRequest[], shared: readonly SharedKeys[]): Map<string, string[]> {
-  const asking = new Set(requests.map(({ nodeId }) => nodeId));
-  const checked = new Map([...asking].map((nodeId): [string, string[]] => [nodeId, []]));
-  for (const { nodeId, binaryName, key, askedAt } of requests) {
-    const own = shared.filter(({ holders }) =>
-      holders.some((one) => one.nodeId === nodeId && one.binaryName === binaryName),
-    );
-    if (own.every(({ holders }) => isKeyFree({ nodeId, askedAt }, holders, asking))) checked.get(nodeId)?.push(key);
-  }
-  return checked;
 }
 
 export interface HolderBan extends StartBan {

@@ -14,7 +14,7 @@ export interface RunIntent {
   readonly wasEnabled?: boolean | undefined;
   /** The service's hold belongs to a ban, not to an attempt. */
   readonly isFenced?: boolean | undefined;
-  /** A person is starting it, which the control plane is asked about. It has an end in case that command is killed. */
+  /** The control plane is asked whether its key is unused. This has an end in case the process that asks is killed. */
   readonly asksUntilMs?: number | undefined;
   /** The last boot of the host whose start of the service has been checked. */
   readonly bootId?: string | undefined;
@@ -43,8 +43,7 @@ const WHY_DOWN = {
   safety_stop: (detail: string) => `it stopped itself for safety (${detail}), so its keys may be in use elsewhere`,
   duplicate_key: (detail: string) => `${detail} has loaded the same validator key`,
   key_replaced: () => 'it was given another validator key after its last start, and that key may be in use elsewhere',
-  unconfirmed: () =>
-    'its upgrade was interrupted, and the control plane could not be asked whether a standby took over',
+  unconfirmed: () => 'its upgrade was interrupted, and the control plane has not confirmed that no standby took over',
 };
 
 export function shouldRun({ state }: Pick<RunIntent, 'state'>): boolean {

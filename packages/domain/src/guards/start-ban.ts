@@ -1,3 +1,5 @@
+import { OFFLINE_AFTER_MS } from '../node/silence.ts';
+
 /** Another node has loaded a local key of this component. */
 export interface StartBan {
   readonly binaryName: string;
@@ -72,7 +74,7 @@ export function startBanOf(own: KeyHolder, holders: readonly KeyHolder[]): Start
     : null;
 }
 
-/** A person is starting this node. */
+/** This node is to be started, by a person or after an interrupted upgrade. */
 export interface KeyRequest {
   readonly nodeId: string;
   /** Epoch milliseconds. */
@@ -80,11 +82,29 @@ export interface KeyRequest {
 }
 
 /**
- * Whether a person may start this holder of a key. Each other holder must have reported since the request that it is
+ * Whether this holder of a key may be started. Each other holder must have reported since the request that it is
  * down and not asking too. An earlier report proves nothing, because its node may have been started since.
  */
 export function isKeyFree(request: KeyRequest, holders: readonly KeyHolder[], asking: ReadonlySet<string>): boolean {
   const staysDown = ({ nodeId, state, reportedAt = 0 }: KeyHolder): boolean =>
     reportedAt >= request.askedAt && (state === 'stopped' || state === 'crashed') && !asking.has(nodeId);
   return holders.every((holder) => holder.nodeId === request.nodeId || staysDown(holder));
+}
+
+/** A component of another node of the chain. */
+export interface Neighbour {
+  /** Epoch milliseconds of its last report. */
+  readonly reportedAt: number;
+  /** It has had keys and may be running, but that report names none. */
+  readonly withholdsKeys: boolean;
+}
+
+/**
+ * Whether a key may have been given to this node without the control plane seeing it, as during an outage. A node that was
+ * offline before the key's last use does not count, because one dead host would then block every start on its chain.
+ * @param keySeenAt epoch milliseconds at which a node was last seen to run with the key
+ */
+export function mayHaveKeyUnseen({ askedAt }: KeyRequest, keySeenAt: number, node: Neighbour): boolean {
+  const wasOnline = node.reportedAt > keySeenAt - OFFLINE_AFTER_MS;
+  return wasOnline && (node.reportedAt < askedAt || node.withholdsKeys);
 }

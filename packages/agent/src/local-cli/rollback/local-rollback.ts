@@ -4,7 +4,7 @@ import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import type { Component } from '../../upgrade/executor/action.ts';
 import type { ExecutionProgress } from '../../upgrade/executor/executor.ts';
 import type { AttemptStore } from '../../upgrade/record/attempt-store.ts';
-import { serviceOf } from '../../upgrade/record/service-of.ts';
+import { type ServiceEnvironment, serviceOf } from '../../upgrade/record/service-of.ts';
 import type { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { type GoBack, planRollback, type RollbackPlan } from './rollback-plan.ts';
 import { describeRollback, type RollbackPreview } from './rollback-preview.ts';
@@ -21,7 +21,7 @@ export interface AgreedRollback {
   readonly restoreData?: DataRestore;
 }
 
-export interface LocalRollbackOptions {
+export interface LocalRollbackOptions extends Pick<ServiceEnvironment, 'firstContact'> {
   readonly store: AttemptStore;
   readonly handler: UpgradeHandler;
   readonly now: () => number;

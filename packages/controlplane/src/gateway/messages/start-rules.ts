@@ -1,13 +1,8 @@
 import { create } from '@bufbuild/protobuf';
 import { Operation, type StartRules, StartRulesSchema, type UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Db } from '../../db/database.ts';
-import {
-  checkedKeysOf,
-  type HolderBan,
-  loadSharedKeys,
-  loadStartRequests,
-  startBansOf,
-} from '../../nodes/shared-keys.ts';
+import { type HolderBan, loadSharedKeys, startBansOf } from '../../nodes/shared-keys.ts';
+import { checkedKeysOf, loadStartRequests } from '../../nodes/start-requests.ts';
 import type { AgentStream } from '../sessions/agent-stream.ts';
 import type { StreamRegistry } from '../sessions/stream-registry.ts';
 

@@ -1418,7 +1418,7 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
   stopped: boolean;
 
   /**
-   * A person is starting it, and waits for `StartRules.checked_keys`.
+   * It is to be started, and its agent waits for `StartRules.checked_keys`.
    *
    * @generated from field: bool asks_to_start = 117;
    */

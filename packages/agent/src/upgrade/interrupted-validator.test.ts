@@ -1,0 +1,125 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { startService } from '../lifecycle/start-service.ts';
+import { rulesFile } from '../lifecycle/state-file.ts';
+import { stopService, whyStaysDown } from '../lifecycle/stop-service.ts';
+import { AT_FORK, STAYED_DOWN, validator } from '../testing/upgrade/validator-scene.ts';
+
+const { UPGRADE, COMPENSATE } = Operation;
+const BAN = { binaryName: 'node', holder: 'standby', holderRuns: true };
+
+/** These change what the agent has stored about its last stop. */
+const reboot = (stored) => ({ ...stored, downInBootId: stored.downInBootId && 'earlier' });
+const anHourPasses = (stored) => ({ ...stored, sinceMs: stored.sinceMs - 3_600_000 });
+
+async function interrupted(meanwhile, point = 'after:install_artifact', fields = {}) {
+  const { agent } = await validator();
+  await agent.dieAt(point, UPGRADE, fields);
+  const { intent } = agent.service().parts;
+  await intent.write(meanwhile(intent.read()));
+  return agent;
+}
+
+/** Does this once the agent asks about its key, and then lets the agent's time run out. */
+function whenAsked(agent, act) {
+  agent.firstContact = async () => true;
+  const timer = setInterval(async () => {
+    if (agent.service().parts.intent.read()?.asksUntilMs === undefined) return;
+    clearInterval(timer);
+    await act();
+    agent.clockAheadMs = 600_000;
+  }, 20);
+  onTestFinished(() => clearInterval(timer));
+}
+
+const answer = (agent, rules) =>
+  whenAsked(agent, () => rulesFile(agent.stateDir).write({ validator: true, bans: [], ...rules }));
+
+async function afterResume(agent) {
+  await agent.resume();
+  const { state, asksUntilMs } = await agent.service().stored();
+  expect(asksUntilMs).toBeUndefined();
+  return [state, agent.starts()];
+}
+
+describe.each([
+  ['whose host has booted in mid-upgrade', reboot],
+  ['whose agent was dead for an hour in mid-upgrade', anHourPasses],
+])('a validator %s', (_, meanwhile) => {
+  it.each([
+    ['confirms that its key is unused', { checkedKeys: [''] }, ['run', 1]],
+    ['answers, but has not heard from every node', { checkedKeys: [] }, ['unconfirmed', 0]],
+    ['names a standby', { checkedKeys: [], bans: [BAN] }, ['duplicate_key', 0]],
+  ])('is started only on a confirmation: the control plane %s', async (_, rules, expected) => {
+    const agent = await interrupted(meanwhile);
+    answer(agent, rules);
+    expect(await afterResume(agent)).toEqual(expected);
+  });
+
+  it.each([
+    ['after:stop_node', {}],
+    ['after:install_artifact', {}],
+    ['after:install_artifact', AT_FORK],
+  ])('is not started without a control plane (%s, %#)', async (point, fields) => {
+    const agent = await interrupted(meanwhile, point, fields);
+    whenAsked(agent, () => undefined);
+    expect(await afterResume(agent)).toEqual(['unconfirmed', 0]);
+  });
+
+  it('does not rely on a confirmation from before', async () => {
+    const agent = await interrupted(meanwhile);
+    await rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: [''] });
+    whenAsked(agent, () => undefined);
+    expect(await afterResume(agent)).toEqual(['unconfirmed', 0]);
+  });
+
+  it('stays down although the standby that has taken over is stopped a moment later', async () => {
+    const agent = await interrupted(meanwhile);
+    const rules = rulesFile(agent.stateDir);
+    whenAsked(agent, async () => {
+      await rules.write({ validator: true, bans: [BAN], checkedKeys: [] });
+      await sleep(500);
+      await rules.write({ validator: true, bans: [], checkedKeys: [''] });
+    });
+    expect(await afterResume(agent)).toEqual(['duplicate_key', 0]);
+  });
+
+  it('stays stopped if a person stops it while the agent asks', async () => {
+    const agent = await interrupted(meanwhile);
+    whenAsked(agent, () => stopService(agent.service(), { purpose: 'by_hand', signal: AbortSignal.timeout(60_000) }));
+    expect(await afterResume(agent)).toEqual(['stopped', 0]);
+  });
+
+  it('is not started by a command that works without the agent, and its preview says so', async () => {
+    const agent = await interrupted(meanwhile);
+    expect(await whyStaysDown(agent.service(), 'undo')).toContain('its upgrade was interrupted');
+    const budgets = { startMs: 5_000, stableMs: 0, toleratedRestarts: 0 };
+    expect(await startService(agent.service(), { purpose: 'undo', wanted: null, budgets })).toBe('left_down');
+  });
+});
+
+describe('a validator whose agent returns at once', () => {
+  it('is not started before the control plane has had its say', async () => {
+    const { agent, ban } = await validator();
+    agent.firstContact = () => ban().then(() => true);
+    expect(await agent.crashAt('after:install_artifact', UPGRADE, {})).toMatchObject(STAYED_DOWN);
+  });
+
+  it.each([0, 3_600_000])('is started without a control plane, also after a migration of %d ms', async (tookMs) => {
+    const agent = await interrupted((stored) => stored);
+    Object.assign(agent, { firstContact: async () => false, clockAheadMs: tookMs });
+    expect(await afterResume(agent)).toEqual(['run', 1]);
+  });
+});
+
+it('a validator crosses its fork without a control plane, although its host has booted since its last upgrade', async () => {
+  const { agent } = await validator();
+  await agent.send(UPGRADE, {});
+  await agent.send(COMPENSATE, {});
+  agent.firstContact = async () => false;
+  const { intent } = agent.service().parts;
+  await intent.write(reboot(intent.read()));
+  await agent.send(UPGRADE, { ...AT_FORK, attemptId: 'fork' });
+  expect(agent.starts()).toBe(3);
+});
