@@ -147,6 +147,28 @@ describe('a validator that its host has started at boot', () => {
     expect([host.process, host.held]).toEqual([null, false]);
   });
 
+  it('is stopped if a control plane that has just returned hears of the standby only after its first answer', async () => {
+    const { host, hear, startAgent, follow } = await booted();
+    hear({ ...NO_BAN, reconnectingMs: 60_000 });
+    await startAgent();
+    hear(banBy(true));
+    hear(NO_BAN);
+    follow();
+    await vi.waitFor(() => expect(host.process).toBeNull(), 10_000);
+  });
+
+  it('keeps running if the old host returns after the other agents have had time to reconnect', async () => {
+    const { host, service, hear, startAgent, follow } = await booted();
+    hear({ ...NO_BAN, reconnectingMs: 300 });
+    await startAgent();
+    follow();
+    await vi.waitFor(async () => expect((await service.stored()).bootId).toBe(THIS_BOOT), 10_000);
+    hear(banBy(true));
+    await vi.waitFor(() => expect(service.ban).not.toBeNull());
+    await startAgent();
+    expect(host.process).not.toBeNull();
+  });
+
   it('keeps running if the old host returns after the first answer', async () => {
     const { host, service, hear, startAgent } = await booted();
     hear(NO_BAN);

@@ -9,10 +9,12 @@ import type { ManagedService } from './managed-service.ts';
 
 export interface KnownBans {
   /**
-   * Those of the control plane's first answer, or null before that. Later answers do not do, because the node may have
-   * loaded the key by then and count as its owner.
+   * Those of the control plane's answers up to the first complete one, or null before any. Later answers do not do, because
+   * the node may have loaded the key by then and count as its owner.
    */
   readonly firstBans: readonly StartBan[] | null;
+  /** The complete answer has come. */
+  readonly hasHeard: boolean;
   readonly storedBan: StartBan | null;
 }
 
@@ -31,7 +33,7 @@ export class StopFailed extends Error {
  */
 export async function checkBootStart(
   service: ManagedService,
-  { firstBans, storedBan }: KnownBans,
+  { firstBans, hasHeard, storedBan }: KnownBans,
 ): Promise<ReturnType<typeof bootVerdict>> {
   const { binaryName, runtime, intent, now } = service.parts;
   const [stored, boot] = [await service.stored(), await bootId()];
@@ -48,7 +50,7 @@ export async function checkBootStart(
     isStartedByHost: hasOutlivedStop || (stored.bootId !== undefined && isStartedByHost(status)),
     runsForMs,
     isBanned: holder !== undefined,
-    hasHeard: firstBans !== null,
+    hasHeard,
   });
   if (verdict === 'stop') {
     await intent.write({

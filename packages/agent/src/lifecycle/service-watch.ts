@@ -15,6 +15,7 @@ const QUIET_MS = 30_000;
 
 interface HeardRules extends StartRules {
   readonly bans: readonly (StartBan & { readonly holderSeenMsAgo?: number })[];
+  readonly reconnectingMs?: number;
 }
 
 /** Keeps a look apart from the component's attempts. */
@@ -37,6 +38,8 @@ export class ServiceWatch {
   /** By component. */
   readonly #watched = new Map<string, Watched>();
   #firstBans: readonly StartBan[] | null = null;
+  /** Until then, a control plane that has just returned may not have heard from a standby. */
+  #allHeardAtMs: number | undefined;
 
   constructor(stateDir: string, log: Logger) {
     this.#stateDir = stateDir;
@@ -44,7 +47,9 @@ export class ServiceWatch {
   }
 
   /** @param rules absent from a control plane before 0.4.0, which would never lift a ban */
-  onRules({ validator, bans, checkedKeys = [] }: HeardRules = { validator: false, bans: [] }): void {
+  onRules(
+    { validator, bans, checkedKeys = [], reconnectingMs = 0 }: HeardRules = { validator: false, bans: [] },
+  ): void {
     const kept = bans.map(({ binaryName, holder, holderRuns, holderSeenMsAgo = 0 }) => ({
       ...{ binaryName, holder, holderRuns },
       // In whole seconds, so that the delay of a repetition does not rewrite the file.
@@ -52,7 +57,9 @@ export class ServiceWatch {
     }));
     this.#inOrder(async () => {
       await rulesFile(this.#stateDir).write({ validator, bans: kept, checkedKeys });
-      this.#firstBans ??= kept;
+      const earlier = this.#firstBans?.filter((one) => !kept.some(({ binaryName }) => binaryName === one.binaryName));
+      if (!this.#hasHeardAll()) this.#firstBans = [...kept, ...(earlier ?? [])];
+      this.#allHeardAtMs ??= performance.now() + reconnectingMs;
       this.#heard.abort();
     }).catch((err: unknown) => this.#log.error({ err }, 'the start rules could not be stored'));
   }
@@ -120,10 +127,18 @@ export class ServiceWatch {
     }
   }
 
+  #hasHeardAll(): boolean {
+    return this.#allHeardAtMs !== undefined && performance.now() >= this.#allHeardAtMs;
+  }
+
   async #settleBoot(watched: Watched): Promise<void> {
     const { service } = watched;
     // In order, so that a ban of the first answer is not taken for one from before the boot.
-    const known = await this.#inOrder(async () => ({ firstBans: this.#firstBans, storedBan: service.ban }));
+    const known = await this.#inOrder(async () => ({
+      firstBans: this.#firstBans,
+      hasHeard: this.#hasHeardAll(),
+      storedBan: service.ban,
+    }));
     const verdict = await checkBootStart(service, known);
     if (verdict === 'stop') {
       const fields = { component: service.parts.binaryName, holder: (await service.stored()).detail };

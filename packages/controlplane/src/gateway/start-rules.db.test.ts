@@ -186,6 +186,23 @@ it('welcomes a returning host with its ban', async () => {
   expect((await back.welcome()).startRules).toMatchObject({ validator: true, bans: [ban] });
 });
 
+it('tells a returning host how long other agents may still need after an outage', async () => {
+  const { old } = await failover([]);
+  const told = async () => {
+    const back = await fixture.agent(address, old.credential, { ...CURRENT, components: [down(false)] });
+    return (await back.welcome()).startRules?.reconnectingMs;
+  };
+  const backIn = (ms) =>
+    fixture.db
+      .updateTable('gateways')
+      .set({ agents_back_by: new Date(Date.now() + ms) })
+      .execute();
+  await backIn(60_000);
+  await eventually(async () => expect(await told()).toBeGreaterThan(60_000));
+  await backIn(-60_000);
+  await eventually(async () => expect(await told()).toBe(0));
+});
+
 it.each(['UPGRADE', 'COMPENSATE'] as const)('sends no %s to a banned agent that knows no bans', async (operation) => {
   const { old } = await failover(['AA']);
   await eventually(() => expect(old.bans()).toHaveLength(1));

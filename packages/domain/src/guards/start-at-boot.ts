@@ -11,7 +11,7 @@ export interface BootObservation {
   readonly runsForMs: number;
   /** Another node has loaded its key, as far as the host has heard. */
   readonly isBanned: boolean;
-  /** The control plane has answered since the boot. */
+  /** The control plane has answered since the boot, and the other agents have had time to reach it. */
   readonly hasHeard: boolean;
 }
 

@@ -1,6 +1,7 @@
 import { create } from '@bufbuild/protobuf';
 import { Operation, type StartRules, StartRulesSchema, type UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
 import type { Db } from '../../db/database.ts';
+import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { type HolderBan, loadSharedKeys, startBansOf } from '../../nodes/shared-keys.ts';
 import { checkedKeysOf, loadStartRequests } from '../../nodes/start-requests.ts';
 import type { AgentStream } from '../sessions/agent-stream.ts';
@@ -15,6 +16,8 @@ export class StartRulesRelay {
   readonly #streams: StreamRegistry;
   #bans = new Map<string, HolderBan[]>();
   #checked = new Map<string, string[]>();
+  /** Epoch milliseconds by which every agent has had time to report after the last outage. */
+  #allHeardBy = 0;
   #loadedAtMs = Number.NEGATIVE_INFINITY;
   #loading: Promise<void> | null = null;
 
@@ -49,6 +52,7 @@ export class StartRulesRelay {
     const before = this.#bans;
     // In this order, a node that has stopped asking is seen to run.
     const [requests, shared] = [await loadStartRequests(this.#db), await loadSharedKeys(this.#db)];
+    this.#allHeardBy = (await silenceCountsFrom(this.#db, new Date())) + OFFLINE_AFTER_MS;
     this.#bans = startBansOf(shared);
     this.#checked = checkedKeysOf(requests, shared);
     this.#loadedAtMs = performance.now();
@@ -68,6 +72,7 @@ export class StartRulesRelay {
         holderSeenMsAgo: Date.now() - (ban.holderSeenAt ?? 0),
       })),
       checkedKeys: this.#checked.get(nodeId) ?? [],
+      reconnectingMs: Math.max(0, this.#allHeardBy - Date.now()),
     });
   }
 }

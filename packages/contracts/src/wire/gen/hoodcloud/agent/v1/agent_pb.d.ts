@@ -797,6 +797,13 @@ export declare type StartRules = Message<"hoodcloud.agent.v1.StartRules"> & {
    * @generated from field: repeated string checked_keys = 3;
    */
   checkedKeys: string[];
+
+  /**
+   * How long other agents may still need to reconnect after an outage. Until then, a ban may be missing.
+   *
+   * @generated from field: uint32 reconnecting_ms = 4;
+   */
+  reconnectingMs: number;
 };
 
 /**
