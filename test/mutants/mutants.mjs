@@ -329,6 +329,22 @@ export const MUTANTS = [
     test: `${AGENT}/upgrade/actions/checkpoint-actions.test.ts`,
   },
   {
+    name: 'answer-counts-as-confirmation',
+    guarantee: 'After an interrupted upgrade, a validator is started only if the control plane confirms its key.',
+    file: `${AGENT}/lifecycle/key-check.ts`,
+    find: "answer === 'free' ||",
+    replace: "answer !== 'banned' ||",
+    test: `${AGENT}/upgrade/interrupted-validator.test.ts`,
+  },
+  {
+    name: 'silent-standby-not-awaited',
+    guarantee: 'A key is not confirmed while a node that may have been given it is silent.',
+    file: `${CONTROL_PLANE}/nodes/start-requests.ts`,
+    find: 'keySeenAt !== null &&',
+    replace: 'false &&',
+    test: `${CONTROL_PLANE}/gateway/start-rules.db.test.ts`,
+  },
+  {
     name: 'creator-approves',
     guarantee: "With two-person approval, a rollout's creator cannot approve it through a key that they created.",
     file: `${CONTROL_PLANE}/auth/same-person.ts`,
