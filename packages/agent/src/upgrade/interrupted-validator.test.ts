@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startService } from '../lifecycle/start-service.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
 import { stopService, whyStaysDown } from '../lifecycle/stop-service.ts';
@@ -37,8 +36,9 @@ const answer = (agent, rules) =>
   whenAsked(agent, () => rulesFile(agent.stateDir).write({ validator: true, bans: [], ...rules }));
 
 async function afterResume(agent) {
-  await agent.resume();
+  const result = await agent.resume();
   const { state, asksUntilMs } = await agent.service().stored();
+  expect(result).toMatchObject({ leftStopped: state !== 'run' });
   expect(asksUntilMs).toBeUndefined();
   return [state, agent.starts()];
 }
@@ -74,12 +74,12 @@ describe.each([
     expect(await afterResume(agent)).toEqual(['unconfirmed', 0]);
   });
 
-  it('stays down although the standby that has taken over is stopped a moment later', async () => {
+  it('gives up at the first word of a standby, so that a later stop of that standby does not start it', async () => {
     const agent = await interrupted(meanwhile);
     const rules = rulesFile(agent.stateDir);
     whenAsked(agent, async () => {
       await rules.write({ validator: true, bans: [BAN], checkedKeys: [] });
-      await sleep(500);
+      await vi.waitFor(() => expect(agent.service().parts.intent.read()?.state).toBe('duplicate_key'), 10_000);
       await rules.write({ validator: true, bans: [], checkedKeys: [''] });
     });
     expect(await afterResume(agent)).toEqual(['duplicate_key', 0]);
