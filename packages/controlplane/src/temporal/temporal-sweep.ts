@@ -5,24 +5,22 @@ import type { Reconciler } from '../feature/feature.ts';
 /** A result that the workflow has not read within this time is delivered again. */
 const RESULT_UNTAKEN_MS = 60_000;
 
-export interface SweepTimes {
-  readonly intervalMs: number;
-  /** The workflow of an attempt with no activity for this long is started again. */
-  readonly silentMs: number;
-}
-
-export const SWEEP_TIMES: SweepTimes = { intervalMs: 60_000, silentMs: 600_000 };
+/** The workflow of an attempt with no activity for this long is started again. */
+const SILENT_MS = 600_000;
 
 /**
  * Requeues the messages that Temporal may have lost, for example after a restore: for open rollouts and groups, unread
  * results, inactive attempts and retries that never started. Messages already queued are not duplicated.
  */
-export function temporalSweep(db: Database, times: SweepTimes = SWEEP_TIMES): Reconciler {
+export function temporalSweep(db: Database): Reconciler {
+  // A restore ends in a start, and a node whose workflow it has lost would go without its health check meanwhile.
+  let silentMs = 0;
   return {
     name: 'engine-sweep',
-    intervalMs: times.intervalMs,
+    intervalMs: 60_000,
     run: async () => {
-      await sweep(db, times.silentMs);
+      await sweep(db, silentMs);
+      silentMs = SILENT_MS;
       return 0; // the relay delivers the messages, so there is no need to rerun early
     },
   };

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { controlPlaneProgram } from '../../../../tools/build/build-controlplane.mjs';
 import { TemporalServer } from '../embedded/temporal-server.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
-import { sweep } from '../temporal/temporal-sweep.ts';
+import { sweep, temporalSweep } from '../temporal/temporal-sweep.ts';
 import { nodeWorkflowId, rolloutWorkflowId } from './workflow-ids.ts';
 
 let lab: RolloutLab;
@@ -77,6 +77,17 @@ it('a node workflow terminated while it waits is restarted by the sweep and find
     return command?.ended_at;
   });
   await sweep(lab.db, 0);
+  await lab.until(rolloutId, 'completed');
+  await expectNoneTwice(rolloutId, nodes);
+});
+
+it('a server that has just started, as after a restore, resumes lost attempts at once and repeats no others', async () => {
+  const { rolloutId, nodes } = await inTheMiddle(2, 2);
+  const lost = lab.client.workflow.getHandle(nodeWorkflowId(rolloutId, nodes[0] ?? ''));
+  await lost.terminate('lost');
+  await temporalSweep(lab.db).run();
+  await lab.waitFor('a new workflow', async () => (await lost.describe()).status.name === 'RUNNING');
+  lab.script = {};
   await lab.until(rolloutId, 'completed');
   await expectNoneTwice(rolloutId, nodes);
 });
