@@ -20,6 +20,11 @@ describe('what changed since a plan was saved', () => {
     expect(planDifferences(SAVED, structuredClone(SAVED))).toEqual([]);
   });
 
+  it('is nothing for a node that keeps crashing, which is when a fix must be able to start', () => {
+    const down = withNode({ running: null });
+    expect([planDifferences(SAVED, down), planDifferences(down, SAVED)]).toEqual([[], []]);
+  });
+
   const offline = { code: 'offline', sentence: 'The node is offline.' };
   it.each<[string, PlanFacts, string]>([
     [

@@ -59,8 +59,9 @@ function oneNode(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifference[] {
   const found: PlanDifference[] = [];
   if (was.version !== is.version) {
     found.push(said(`${name} had ${shown(was.version)} and has ${shown(is.version)} now.`));
-  } else if (was.running !== is.running) {
-    found.push(said(`${name} runs a different binary (was ${shown(was.running)}, now ${shown(is.running)}).`));
+  } else if (was.running !== null && is.running !== null && was.running !== is.running) {
+    // A node that keeps crashing has no process in every other report, and its fix must be able to start.
+    found.push(said(`${name} runs a different binary (was ${was.running}, now ${is.running}).`));
   }
   if (was.leftOut?.code !== is.leftOut?.code) found.push(said(eligibilityChange(was, is)));
   return [...found, ...configDifferences(was, is)];
