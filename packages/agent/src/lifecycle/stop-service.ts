@@ -121,9 +121,13 @@ export async function requireRestartable(service: ManagedService, ifDown: IfDown
   const name = service.parts.runtime.serviceName();
   const isDown = !status.wantedRunning || (await isCrashing(status, stableMs));
   if (ban !== null && !isDown) {
+    // Right after a failover this node is the only signer.
+    const advice = ban.holderRuns
+      ? 'stop one of them now with `hoodcloud-agent stop-node`'
+      : `make sure that ${ban.holder} is down, and try again when \`hoodctl signing\` shows that this node signs`;
     throw new AgentError(
       'duplicate_key',
-      `${name} runs, and ${ban.holder} has loaded the same validator key: stop one of them now with \`hoodcloud-agent stop-node\``,
+      `${name} runs, and ${ban.holder} has loaded the same validator key: ${advice}`,
     );
   }
   const newKey = isDown ? null : await service.parts.keys?.newKey();
