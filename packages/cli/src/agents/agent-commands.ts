@@ -8,6 +8,7 @@ import type { Command } from 'commander';
 import type { Act, CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { renderTable } from '../output/table.ts';
+import { unlessAway } from '../watch/outage.ts';
 
 const POLL_MS = 2000;
 
@@ -65,15 +66,18 @@ async function upgrade(io: CommandIo, hosts: readonly string[]): Promise<ExitCod
 async function follow(io: CommandIo, { items }: AgentList): Promise<AgentView[]> {
   const { interrupted: signal } = io.context;
   const printed = new Set<string>();
+  const sayOnce = (line: string): void => {
+    if (!printed.has(line)) io.remark(line);
+    printed.add(line);
+  };
+  const poll = (): Promise<AgentList> => io.api.get<AgentList>(PATHS.agents);
   let agents = items;
   while (isRunning(agents) && !signal.aborted) {
     for (const agent of agents) {
-      const line = `${agent.host}: ${upgradeText(agent)}`;
-      if (agent.upgrade !== null && upgradeText(agent) !== 'waiting' && !printed.has(line)) io.remark(line);
-      printed.add(line);
+      if (agent.upgrade !== null && upgradeText(agent) !== 'waiting') sayOnce(`${agent.host}: ${upgradeText(agent)}`);
     }
     await sleep(POLL_MS, undefined, { signal }).catch(() => undefined); // only the signal ends it early
-    if (!signal.aborted) agents = (await io.api.get<AgentList>(PATHS.agents)).items;
+    if (!signal.aborted) agents = (await unlessAway(io, poll, sayOnce))?.items ?? agents;
   }
   return agents;
 }

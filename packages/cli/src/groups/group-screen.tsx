@@ -11,16 +11,21 @@ import { renderComponents } from './group-text.ts';
 interface GroupScreenState {
   readonly group: RolloutGroupStatusView | null;
   readonly checks: readonly string[];
+  readonly trouble: string | null;
 }
 
 const HELP = ['q, Ctrl-C      quit; the group continues on the server', '?              this help'];
 
 /** Opens the full-screen view of a group. @param leave called when the user quits */
 export function groupScreen(io: CommandIo, terminal: Terminal, leave: () => void) {
-  const store = new ScreenStore<GroupScreenState>({ group: null, checks: [] });
+  const store = new ScreenStore<GroupScreenState>({ group: null, checks: [], trouble: null });
   const colours = !io.context.env.NO_COLOR;
   const { close } = openScreen(terminal, <GroupScreen store={store} colours={colours} onLeave={leave} />);
-  return { look: (group: RolloutGroupStatusView, checks: readonly string[]) => store.set({ group, checks }), close };
+  return {
+    look: (group: RolloutGroupStatusView, checks: readonly string[]) => store.set({ group, checks, trouble: null }),
+    trouble: (trouble: string) => store.set({ trouble }),
+    close,
+  };
 }
 
 interface GroupScreenProps {
@@ -35,14 +40,15 @@ function GroupScreen({ store, colours, onLeave }: GroupScreenProps): ReactNode {
   return <Screen partsOf={() => partsOf(state)} colours={colours} help={HELP} onLeave={onLeave} />;
 }
 
-function partsOf({ group, checks }: GroupScreenState): ScreenParts {
-  if (group === null) return { head: [line('Loading the group …')], count: 0, rows: () => [], foot: [] };
+function partsOf({ group, checks, trouble }: GroupScreenState): ScreenParts {
+  if (group === null) return { head: [line(trouble ?? 'Loading the group …')], count: 0, rows: () => [], foot: [] };
   const { id, status, direction, failure_policy: policy, why, components } = group;
   const next = nextStep(why);
   const table = renderComponents(components).trimEnd().split('\n');
   return {
     head: [
       line(`group ${id} · ${status}${direction === 'rollback' ? ' (rollback)' : ''} · ${policy}`, 'strong'),
+      ...(trouble === null ? [] : [line(`Connection lost: ${trouble}`, 'bad')]),
       ...why.map(({ sentence, severity }) => line(sentence, severity === 'info' ? 'plain' : 'bad')),
       ...(next === null ? [] : [line(`What to do: ${next}`)]),
       line(''),

@@ -7,6 +7,7 @@ import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { unlessAway } from '../watch/outage.ts';
 import { failureText, healthCheckLines } from './group-nodes.ts';
 import { readinessLines, renderComponents, renderGroupStatus } from './group-text.ts';
 
@@ -74,6 +75,7 @@ function linesOf(group: RolloutGroupStatusView): string[] {
 /** Displays a watched group. */
 interface GroupView {
   look(group: RolloutGroupStatusView, checks: readonly string[]): void;
+  trouble(sentence: string): void;
   close(): void;
 }
 
@@ -89,6 +91,10 @@ function linesView(io: CommandIo): GroupView {
       const text = JSON.stringify(group);
       if (text !== reported) io.report({ type: 'group', group });
       reported = text;
+    },
+    trouble: (sentence) => {
+      if (!before.includes(sentence)) io.remark(sentence);
+      before = [sentence];
     },
     close: () => undefined,
   };
@@ -117,15 +123,20 @@ export async function watchGroup(
   const view = await openView(io, () => leaving.abort());
   const deadline = timeoutMs === undefined ? Number.POSITIVE_INFINITY : Date.now() + timeoutMs;
   let checks = { lines: [] as string[], at: 0 };
+  const poll = async (): Promise<ExitCode | null> => {
+    const group = await io.api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
+    if (io.format === 'table' && Date.now() - checks.at >= CHECKS_EVERY_MS) {
+      checks = { lines: await healthCheckLines(io.api, group), at: Date.now() };
+    }
+    view.look(group, checks.lines);
+    const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group, wantsUpgrade);
+    if (code !== null) end(io, view, group, code, io.format === 'table' ? await failureText(io.api, group) : '');
+    return code;
+  };
   try {
     for (;;) {
-      const group = await io.api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
-      if (io.format === 'table' && Date.now() - checks.at >= CHECKS_EVERY_MS) {
-        checks = { lines: await healthCheckLines(io.api, group), at: Date.now() };
-      }
-      view.look(group, checks.lines);
-      const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group, wantsUpgrade);
-      if (code !== null) return await end(io, view, group, code);
+      const code = await unlessAway(io, poll, view.trouble);
+      if (code !== null) return code;
       if (Date.now() >= deadline) {
         view.close();
         io.remark(`Timed out after ${renderDuration(timeoutMs ?? 0)}; the group continues on the server.`);
@@ -143,11 +154,10 @@ export async function watchGroup(
   }
 }
 
-async function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode): Promise<ExitCode> {
+function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode, failures: string): void {
   view.close();
   if (io.format !== 'table') io.report({ type: 'end', exit_code: code });
   else if (io.terminal !== null) io.print(renderGroupStatus(oneLineIn(group)));
   else io.print(renderComponents(group.components));
-  if (io.format === 'table') io.print(await failureText(io.api, group));
-  return code;
+  if (io.format === 'table') io.print(failures);
 }

@@ -3,13 +3,12 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeLogs, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
-import { ApiError } from '../api/problem.ts';
 import type { CommandIo } from '../command/command-io.ts';
-import { CliError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { unlessAway } from './outage.ts';
 import { followEvents } from './print-events.ts';
 import { afterCheckText, costText, outcomeOf, type WatchEnd } from './rollout-outcome.ts';
-import { RolloutReader, type SeenRollout } from './rollout-reader.ts';
+import { RolloutReader } from './rollout-reader.ts';
 import { LinesView, ObjectsView, type RolloutWatchView } from './rollout-views.ts';
 
 const POLL_INTERVAL_MS = 1000;
@@ -91,7 +90,7 @@ class RolloutWatch {
         if (end) {
           await sleep(LAST_EVENTS_MS, undefined, { signal: left });
           // Missed blocks are counted just after an attempt has ended.
-          const last = end.cost ? await this.#read(view) : null;
+          const last = end.cost ? await this.#read(view, () => this.#reader.look()) : null;
           return last ? { ...end, cost: costText(last.nodes) } : end;
         }
         if (Date.now() >= deadline) return this.#timedOut(timeoutMs ?? 0);
@@ -105,25 +104,17 @@ class RolloutWatch {
 
   /** Polls once and shows the logs of newly failed nodes. Returns the outcome if there is one. */
   async #look(view: RolloutWatchView): Promise<WatchEnd | null> {
-    const seen = await this.#read(view);
+    const seen = await this.#read(view, () => this.#reader.look());
     if (!seen) return null;
     view.look(seen);
-    await this.#showLogs(view, seen.nodes);
+    await this.#read(view, () => this.#showLogs(view, seen.nodes));
     const outcome = outcomeOf(seen.rollout, this.#wantsUpgrade);
     const after = seen.rollout.status === 'completed' ? afterCheckText(seen.nodes, this.#io.context.now()) : '';
     return outcome && { ...outcome, sentence: outcome.sentence + after, cost: costText(seen.nodes) };
   }
 
-  /** Null while the server is unreachable: a rollout survives a control plane restart, so the watch must too. */
-  async #read(view: RolloutWatchView): Promise<SeenRollout | null> {
-    try {
-      return await this.#reader.look();
-    } catch (error) {
-      const passing = error instanceof CliError && !(error instanceof ApiError && error.status < 500);
-      if (!passing || this.#io.context.interrupted.aborted) throw error;
-      view.trouble(`${error.message} Trying again.`);
-      return null;
-    }
+  #read<T>(view: RolloutWatchView, poll: () => Promise<T>): Promise<T | null> {
+    return unlessAway(this.#io, poll, (sentence) => view.trouble(sentence));
   }
 
   async #showLogs(view: RolloutWatchView, nodes: readonly RolloutNodeView[]): Promise<void> {
@@ -131,8 +122,8 @@ class RolloutWatch {
       const attempt = `${node.node_id}/${node.attempt_count}`;
       const isOld = this.#since && node.ended_at && node.ended_at <= this.#since.occurred_at;
       if (isOld || this.#logsShown.has(attempt)) continue;
-      this.#logsShown.add(attempt);
       const logs = await this.#io.api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(this.#id, node.node_id));
+      this.#logsShown.add(attempt);
       if (logs.lines.length > 0) view.logs(logs);
     }
   }
