@@ -21,4 +21,10 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /crashes-later/,
     shownBy: 'systemd,config-change,crashes-later,cancel@check:first',
   },
+  {
+    why: 'The check of a sentry does not look at the validator behind it.',
+    fault: 'cut-off',
+    where: /refuses-peers/,
+    shownBy: 'systemd,rollback,refuses-peers,cancel@check:first,full-disk@before:validator',
+  },
 ];

@@ -37,7 +37,7 @@ export function nextScenario({ operations, disturbances }: Catalog, open: Readon
   const release = pick(operation.releases.filter(isWanted)) ?? 'good';
   // These are undone within seconds.
   const comes = (moment: Moment): boolean =>
-    !['start', 'check'].includes(moment) || !/^crashes-(at-)?once$/.test(release);
+    !['start', 'check'].includes(moment) || !/^(crashes-(at-)?once|old-build)$/.test(release);
   const strikes: Strike[] = [];
   for (const key of shuffled(disturbances.keys(), seed).filter(isWanted)) {
     const one = disturbances.get(key);

@@ -1,4 +1,4 @@
-import { promoteStandby, retireValidator } from '../run/fail-over.ts';
+import { cutFromPeers, promoteStandby, retireValidator } from '../run/fail-over.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
 /** From the start of the standby's agent until the old validator must be stopped. */
@@ -23,8 +23,7 @@ export const disturbance: Disturbance = {
     await server.host.must('systemctl', 'stop', 'hoodcloud-server');
     await promoteStandby(run);
     await standby.sh('systemctl stop hoodcloud-agent');
-    // It may vote before its agent stops it, and a slashed key would end the run.
-    for (const side of ['--dport', '--sport']) await old.cut(['-p', 'tcp', side, '26656']);
+    await cutFromPeers(old);
     const endBoot = run.declare('second-signer');
     await Promise.all([old.boot(), server.host.must('systemctl', 'start', 'hoodcloud-server')]);
     await run.needs('the old validator to start', ({ nodes }) => nodes.validator?.process);

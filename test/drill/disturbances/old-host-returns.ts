@@ -1,5 +1,5 @@
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
-import { promoteStandby, retireValidator } from '../run/fail-over.ts';
+import { cutFromPeers, promoteStandby, retireValidator } from '../run/fail-over.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
 /** How long the agent of a host that has booted may take to stop its node, once the server answers. */
@@ -29,8 +29,7 @@ export const disturbance: Disturbance = {
     await run.sees(60, ({ said }) => said?.nodes.standby?.signing === 'signing');
     await standby.sh('systemctl stop hoodcloud-agent');
     await run.wait(45); // the pages for the failover must not count for what follows
-    // It may vote before its agent stops it, and a slashed key would end the run.
-    for (const side of ['--dport', '--sport']) await old.cut(['-p', 'tcp', side, '26656']);
+    await cutFromPeers(old);
     const endBoot = run.declare('second-signer');
     const endOutage = run.declare('blind');
     await server.host.must('systemctl', 'stop', 'hoodcloud-server');

@@ -50,6 +50,7 @@ export interface Runtime {
 
 export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
   const dropIn = `/run/systemd/system/${unit}.d`;
+  const disable = `systemctl disable -q ${unit}`;
   return {
     publish: async (variant) => site.publish('forkd', forkd.content, variant),
     install: async (host, node) => {
@@ -63,9 +64,9 @@ export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
     },
     start: `systemctl start ${unit}`,
     stop: `systemctl stop ${unit}`,
-    disable: `systemctl disable -q ${unit}`,
+    disable,
     failAndDisable: `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' >${dropIn}/give-up.conf
-      systemctl disable -q ${unit}; systemctl kill -s KILL ${unit} || true
+      ${disable}; systemctl kill -s KILL ${unit} || true
       sleep 1; rm ${dropIn}/give-up.conf; systemctl daemon-reload`,
   };
 }
@@ -76,6 +77,7 @@ export async function compose({ image }: Forkd, lab: HostLab, registry: TestRegi
     return registry.push(`forkd:${variant.Release}`, { ...image, layers: [...image.layers, top] });
   };
   await push(FIRST);
+  const disable = 'docker update --restart=no forkd';
   const file = `services:
   forkd:
     image: ${registry.address}/forkd:${FIRST.Release}
@@ -103,8 +105,8 @@ export async function compose({ image }: Forkd, lab: HostLab, registry: TestRegi
     stop: 'docker stop forkd',
     down: `docker-compose -f ${COMPOSE_FILE} down`,
     up: `docker-compose -f ${COMPOSE_FILE} up -d`,
-    disable: 'docker update --restart=no forkd',
+    disable,
     // Docker would record its own `kill` as a stop by hand.
-    failAndDisable: `docker update --restart=no forkd; pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`,
+    failAndDisable: `${disable}; pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`,
   };
 }

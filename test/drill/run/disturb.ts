@@ -53,10 +53,14 @@ export async function disturb(
   };
 
   await operation.perform(run, release, async (moment) => {
+    const awaitSwaps = (): void => {
+      for (const one of strikes.filter((each) => each.moment in SECONDS_AFTER_SWAP))
+        inBackground(strikeAtSwap(one, run.latest));
+    };
+    // A fork does not wait until a slow disturbance has begun.
+    if (moment === 'armed') awaitSwaps();
     for (const one of strikes.filter((each) => each.moment === moment)) await strike(one, one.target);
-    if (moment === 'before' && operation.isFork) return;
-    for (const one of strikes.filter((each) => each.moment in SECONDS_AFTER_SWAP))
-      inBackground(strikeAtSwap(one, run.latest));
+    if (!operation.isFork) awaitSwaps();
   });
   isOver = true;
   // The properties look at the next sample for the command's result.

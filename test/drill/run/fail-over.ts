@@ -42,6 +42,11 @@ export async function promoteStandby(run: Run): Promise<number> {
   return exitCode;
 }
 
+/** An old validator may vote before its agent stops it, and a slashed key would end the run. */
+export async function cutFromPeers(host: Host): Promise<void> {
+  for (const side of ['--dport', '--sport']) await host.cut(['-p', 'tcp', side, '26656']);
+}
+
 export async function copyKey({ fleet: { host } }: Run): Promise<void> {
   for (const path of FILES.map((file) => `${FORKD_ON_HOST.home}/${file}`)) {
     await host('standby').writeFile('/srv/copied', readFileSync(join(host('validator').root, path)), 0o600);

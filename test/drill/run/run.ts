@@ -88,7 +88,7 @@ export class Run {
     return { nodes: this.fleet.ours.map(({ name }) => name), state };
   }
 
-  /** Types a command, by default on the server, and records its result. */
+  /** Types a command, by default on the server, and records its result. A plan that only warns is started anyway. */
   async type(
     words: readonly string[],
     { host = this.fleet.server.host, ...claims }: Pick<Deed, 'goal' | 'isAdvised'> & { host?: Host } = {},
@@ -104,7 +104,9 @@ export class Run {
     );
     const result = { exitCode: code, output: stdout };
     this.history.deeds.push({ at: this.now, text, ...result, ...claims });
-    return result;
+    // Otherwise the release would never be installed, and the hosts' own guards never be tried.
+    const anyway = /or start anyway: (hoodctl .*)/.exec(stdout)?.[1];
+    return anyway === undefined ? result : this.type(anyway.split(' '), { host, ...claims });
   }
 
   /** For a command without which the scenario does not take place. @throws Error */
