@@ -27,4 +27,10 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /refuses-peers/,
     shownBy: 'systemd,rollback,refuses-peers,cancel@check:first,full-disk@before:validator',
   },
+  {
+    why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
+    fault: 'passed-a-bad-release',
+    where: /refuses-peers,.*(prepared|scripted)-failover/,
+    shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
+  },
 ];

@@ -45,7 +45,8 @@ export function nextScenario({ operations, disturbances }: Catalog, open: Readon
     const moment = one && pick(momentsOf(operation, one).filter(comes), key);
     if (moment === undefined || clashes || strikes.length === 2) continue;
     // The validator goes last, so a bad release or another disturbance may end the rollout before its turn.
-    const reachesAll = operation.isFork || (RELEASES[release] === 'good' && strikes.length === 0);
+    const goesOn = RELEASES[release] === 'good' && release !== 'migrates-one-way'; // that one waits for an approval
+    const reachesAll = operation.isFork || (goesOn && strikes.length === 0);
     const targets = isAtSwap(moment) ? ['first', ...(reachesAll ? ['validator', 'standby'] : [])] : TARGETS;
     strikes.push({ disturbance: key, moment, target: operation.only ?? pick(targets, key) });
   }

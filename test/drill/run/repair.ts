@@ -14,7 +14,7 @@ export async function repair(run: Run): Promise<void> {
   const watch = () => run.type(command('status', '--watch', '--timeout', '3m'));
   const isAtFault = ['bad', 'wrong'].includes(run.history.releases[rollout.version] ?? '');
 
-  const advice = /^Next: .*/m.exec((await watch()).output)?.[0] ?? '';
+  const advice = (await watch()).output.match(/^(Next|If the release is at fault): .*/gm)?.join() ?? '';
   const wishes = isAtFault ? [...(run.history.fork ? [] : ['rollback']), 'cancel'] : ['approve', 'resume'];
   const verb = wishes.find((one) => advice.includes(one));
   if (verb !== undefined) {
