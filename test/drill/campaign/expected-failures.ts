@@ -33,4 +33,16 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /refuses-peers,.*(prepared|scripted)-failover/,
     shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
   },
+  {
+    why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
+    fault: 'called-healthy',
+    where: /loses-key,.*failover/,
+    shownBy: 'compose,coordinated-restart,loses-key,failover-in-blackout@swap:first,server-down@swap:first',
+  },
+  {
+    why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
+    fault: 'passed-a-bad-release',
+    where: /loses-key,.*failover/,
+    shownBy: 'compose,coordinated-restart,loses-key,failover-in-blackout@swap:first,server-down@swap:first',
+  },
 ];

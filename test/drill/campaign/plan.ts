@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { RELEASES } from '../run/releases.ts';
-import type { Catalog, Moment, Operation, Scenario, Strike } from '../run/scenario.ts';
+import type { Catalog, Disturbance, Moment, Operation, Scenario, Strike } from '../run/scenario.ts';
 import { isAtSwap, momentsOf, RUNTIMES, TARGETS } from './catalog.ts';
 
 /** Each operation with each release and each disturbance that can meet it. */
@@ -38,18 +38,20 @@ export function nextScenario({ operations, disturbances }: Catalog, open: Readon
   // These are undone within seconds.
   const comes = (moment: Moment): boolean =>
     !['start', 'check'].includes(moment) || !/^(crashes-(at-)?once|old-build)$/.test(release);
-  const strikes: Strike[] = [];
+  const chosen: (Omit<Strike, 'target'> & Pick<Disturbance, 'hits'>)[] = [];
   for (const key of shuffled(disturbances.keys(), seed).filter(isWanted)) {
-    const one = disturbances.get(key);
-    const clashes = strikes.some(({ disturbance }) => disturbances.get(disturbance)?.hits === one?.hits);
-    const moment = one && pick(momentsOf(operation, one).filter(comes), key);
-    if (moment === undefined || clashes || strikes.length === 2) continue;
-    // The validator goes last, so a bad release or another disturbance may end the rollout before its turn.
-    const goesOn = RELEASES[release] === 'good' && release !== 'migrates-one-way'; // that one waits for an approval
-    const reachesAll = operation.isFork || (goesOn && strikes.length === 0);
-    const targets = isAtSwap(moment) ? ['first', ...(reachesAll ? ['validator', 'standby'] : [])] : TARGETS;
-    strikes.push({ disturbance: key, moment, target: operation.only ?? pick(targets, key) });
+    const one = disturbances.get(key) as Disturbance;
+    const moment = pick(momentsOf(operation, one).filter(comes), key);
+    if (moment === undefined || chosen.some(({ hits }) => hits === one.hits) || chosen.length === 2) continue;
+    chosen.push({ disturbance: key, moment, hits: one.hits });
   }
+  // A bad release or a wait for approval ends a rollout early, and another disturbance may too, or take a node away.
+  const goesOn = RELEASES[release] === 'good' && release !== 'migrates-one-way' && chosen.length === 1;
+  const strikes = chosen.map(({ disturbance, moment, hits }): Strike => {
+    const reachesAll = operation.isFork ? hits === 'host' || chosen.every((one) => one.hits !== 'host') : goesOn;
+    const targets = isAtSwap(moment) ? ['first', ...(reachesAll ? ['validator', 'standby'] : [])] : TARGETS;
+    return { disturbance, moment, target: operation.only ?? pick(targets, disturbance) };
+  });
   return { runtime: pick(RUNTIMES), operation: name, release, strikes };
 }
 
