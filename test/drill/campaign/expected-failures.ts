@@ -45,4 +45,10 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /loses-key,.*failover/,
     shownBy: 'compose,coordinated-restart,loses-key,failover-in-blackout@swap:first,server-down@swap:first',
   },
+  {
+    why: 'A node that falls ever further behind passes its check, and the rollout waits for it without a page.',
+    fault: 'passed-a-bad-release',
+    where: /,lags/,
+    shownBy: 'compose,coordinated-restart,lags,node-added@swap:first,stopped-by-hand@start:first',
+  },
 ];

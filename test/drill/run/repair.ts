@@ -1,4 +1,4 @@
-import { instantsOf } from '../properties/instant.ts';
+import { type Instant, instantsOf } from '../properties/instant.ts';
 import type { Run } from './run.ts';
 
 /**
@@ -30,7 +30,19 @@ export async function repair(run: Run): Promise<void> {
     await run.sees(120, () => !isActive(run));
   }
   const release = run.history.fork ? 'v2.0.9' : 'v1.0.9';
-  await run.type([...(await run.release(release, 'good')), ...run.forkFlags], { goal: run.goal({ release }) });
+  const nodes = run.history.fork ? [] : inNeedOfFix(run);
+  const [scope, goal] =
+    nodes.length > 0
+      ? [['--batch-size', '2', '--node', ...nodes], { nodes, state: { release } }]
+      : [run.forkFlags, run.goal({ release })];
+  await run.type([...(await run.release(release, 'good')), ...scope], { goal });
+}
+
+function inNeedOfFix({ history }: Run): string[] {
+  const now = instantsOf(history).at(-1) as Instant;
+  return Object.keys(now.sample.nodes).filter(
+    (name) => now.troubles.has(name) || now.qualityOf(now.past(name).release) === 'bad',
+  );
 }
 
 function isActive({ latest }: Run): boolean {
