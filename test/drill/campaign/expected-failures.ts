@@ -51,4 +51,10 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /,lags/,
     shownBy: 'compose,coordinated-restart,lags,node-added@swap:first,stopped-by-hand@start:first',
   },
+  {
+    why: 'Nodes that all fall behind their chain are compared only with each other.',
+    fault: 'called-healthy',
+    where: /,lags/,
+    shownBy: 'compose,replaced-fork-release,lags,full-disk@check:first,server-restored@swap:standby',
+  },
 ];
