@@ -67,8 +67,8 @@ it.each([
 });
 
 it('expects only failures that a campaign can see end', () => {
-  for (const { fault, where, shownBy } of EXPECTED_FAILURES) {
-    expect(Object.values(PROPERTIES).flatMap(Object.keys)).toContain(fault);
+  for (const { faults, where, shownBy } of EXPECTED_FAILURES) {
+    expect(Object.values(PROPERTIES).flatMap(Object.keys)).toEqual(expect.arrayContaining(faults));
     expect(nameOf(scenarioNamed(shownBy, catalog))).toMatch(where);
   }
 });

@@ -1,60 +1,66 @@
-/** A fault of today's product that is known and not fixed yet. It does not fail a campaign, but its absence does. */
+/** A defect of today's product that is known and not fixed yet. It does not fail a campaign, but its absence does. */
 export interface ExpectedFailure {
   readonly why: string;
-  readonly fault: string;
+  readonly faults: readonly string[];
   /** The scenarios in which it is expected, by their names. */
   readonly where: RegExp;
-  /** A scenario that shows it every time. Each campaign begins with these. */
+  /** A scenario that shows all its faults every time. Each campaign begins with these. */
   readonly shownBy: string;
 }
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'No incident exists for a halted chain.',
-    fault: 'no-page',
+    faults: ['no-page'],
     where: /coordinated-restart|chain-halt/,
     shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
   },
   {
     why: 'A node that crashes after its health check opens only warnings, which no channel gets by default.',
-    fault: 'no-page',
+    faults: ['no-page'],
     where: /crashes-later/,
     shownBy: 'systemd,config-change,crashes-later,cancel@check:first',
   },
   {
     why: 'The check of a sentry does not look at the validator behind it.',
-    fault: 'cut-off',
+    faults: ['cut-off'],
     where: /refuses-peers/,
     shownBy: 'systemd,rollback,refuses-peers,cancel@check:first,full-disk@before:validator',
   },
   {
     why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
-    fault: 'passed-a-bad-release',
+    faults: ['passed-a-bad-release'],
     where: /refuses-peers,.*(prepared|scripted)-failover/,
     shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
   },
   {
     why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
-    fault: 'called-healthy',
+    faults: ['called-healthy', 'passed-a-bad-release'],
     where: /loses-key,.*failover/,
     shownBy: 'compose,coordinated-restart,loses-key,failover-in-blackout@swap:first,server-down@swap:first',
   },
   {
-    why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
-    fault: 'passed-a-bad-release',
-    where: /loses-key,.*failover/,
-    shownBy: 'compose,coordinated-restart,loses-key,failover-in-blackout@swap:first,server-down@swap:first',
-  },
-  {
-    why: 'A node that falls ever further behind passes its check, and the rollout waits for it without a page.',
-    fault: 'passed-a-bad-release',
-    where: /,lags/,
-    shownBy: 'compose,coordinated-restart,lags,node-added@swap:first,stopped-by-hand@start:first',
-  },
-  {
-    why: 'Nodes that all fall behind their chain are compared only with each other.',
-    fault: 'called-healthy',
+    why: 'A node that falls ever further behind its chain passes its check, and is healthy if its siblings lag too.',
+    faults: ['called-healthy', 'passed-a-bad-release'],
     where: /,lags/,
     shownBy: 'compose,replaced-fork-release,lags,full-disk@check:first,server-restored@swap:standby',
+  },
+  {
+    why: 'A validator that signs some blocks passes its check and is healthy, however many it misses.',
+    faults: ['called-healthy', 'passed-a-bad-release'],
+    where: /misses-blocks/,
+    shownBy: 'systemd,config-change,misses-blocks,failover-from-dead-host@swap:first,pause@check:first',
+  },
+  {
+    why: 'One exit at a fork brings back the old release, which cannot run there.',
+    faults: ['ready-but-not-crossed', 'false-completion'],
+    where: /fork.*,crashes-once/,
+    shownBy: 'compose,replaced-fork-release,crashes-once,scripted-failover@before:sentry-1,chain-halt@swap:first',
+  },
+  {
+    why: 'The incident for a failed undo stays open after a later release has repaired the node.',
+    faults: ['incident-stays-open'],
+    where: /fork.*,(crashes-(at-)?once|old-build)/,
+    shownBy: 'compose,replaced-fork-release,crashes-once,scripted-failover@before:sentry-1,chain-halt@swap:first',
   },
 ];

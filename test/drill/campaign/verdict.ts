@@ -20,8 +20,12 @@ export function verdictOf(history: History, expected: readonly ExpectedFailure[]
     return { scenario, result: 'did not count', faults: [], lines: [spoiled, ...seen] };
   }
   const isExpected = (fault: string): boolean =>
-    expected.some((one) => one.fault === fault && one.where.test(scenario));
-  const gone = expected.filter(({ shownBy, fault }) => shownBy === scenario && !faults.includes(fault));
+    expected.some((one) => one.faults.includes(fault) && one.where.test(scenario));
+  const gone = expected
+    .filter(({ shownBy }) => shownBy === scenario)
+    .flatMap(({ why, ...one }) =>
+      one.faults.filter((fault) => !faults.includes(fault)).map((fault) => ({ fault, why })),
+    );
   const lines = [
     ...faults
       .filter((fault) => !isExpected(fault))

@@ -155,7 +155,7 @@ describe('the properties', () => {
 
 describe('a verdict', () => {
   const signedTwice = historyWith(chain({ hasEvidence: true }), { deeds: [{ at: 10, text: 'failover begins' }] });
-  const expected = { why: 'a reason', fault: 'double-signature', where: /one/, shownBy: 'one' };
+  const expected = { why: 'a reason', faults: ['double-signature'], where: /one/, shownBy: 'one' };
 
   it('shows what led to a violation', () => {
     expect(verdictOf(signedTwice, []).lines).toEqual([
