@@ -20,7 +20,7 @@ describe('what changed since a plan was saved', () => {
     expect(planDifferences(SAVED, structuredClone(SAVED))).toEqual([]);
   });
 
-  it('is nothing for a node that keeps crashing, which is when a fix must be able to start', () => {
+  it('is nothing for a node whose binary is unknown at either time', () => {
     const down = withNode({ running: null });
     expect([planDifferences(SAVED, down), planDifferences(down, SAVED)]).toEqual([[], []]);
   });

@@ -3,7 +3,7 @@ export interface PlanNodeFacts {
   readonly name: string;
   /** Null if no version is recorded. */
   readonly version: string | null;
-  /** What the agent saw running; null if nothing runs or it was never reported. */
+  /** What the agent saw running, or else installed; null if it reported neither. */
   readonly running: string | null;
   /** Why the node is skipped; null if it is upgraded. */
   readonly leftOut: { readonly code: string; readonly sentence: string } | null;
@@ -60,7 +60,6 @@ function oneNode(was: PlanNodeFacts, is: PlanNodeFacts): PlanDifference[] {
   if (was.version !== is.version) {
     found.push(said(`${name} had ${shown(was.version)} and has ${shown(is.version)} now.`));
   } else if (was.running !== null && is.running !== null && was.running !== is.running) {
-    // A node that keeps crashing has no process in every other report, and its fix must be able to start.
     found.push(said(`${name} runs a different binary (was ${was.running}, now ${is.running}).`));
   }
   if (was.leftOut?.code !== is.leftOut?.code) found.push(said(eligibilityChange(was, is)));

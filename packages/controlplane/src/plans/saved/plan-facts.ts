@@ -52,12 +52,13 @@ function leftOut({ eligibility }: PreparedRollout['nodes'][number]): PlanNodeFac
   return { code: eligibility.reason.code, sentence: messageOf(eligibility.reason) };
 }
 
+/** A node that keeps crashing has no process in every other report, so the binary that it would start counts. */
 async function runningChecksums(db: Db, binaryName: string, ids: readonly string[]): Promise<Map<string, string>> {
   const rows = await db
     .selectFrom('node_components')
-    .select(['node_id', 'running_checksum'])
+    .select(['node_id', sql<string | null>`coalesce(running_checksum, installed_checksum)`.as('hash')])
     .where('binary_name', '=', binaryName)
     .where('node_id', '=', sql<string>`any(${[...ids]}::uuid[])`)
     .execute();
-  return new Map(rows.flatMap(({ node_id, running_checksum: hash }) => (hash === null ? [] : [[node_id, hash]])));
+  return new Map(rows.flatMap(({ node_id, hash }) => (hash === null ? [] : [[node_id, hash]])));
 }

@@ -234,6 +234,16 @@ describe('a plan whose facts have changed is not started, and every difference i
     expect(shown.differences).toEqual(body.errors);
   });
 
+  it('the binary of a node that is down, which is no change by itself', async () => {
+    const plan = await save();
+    const differences = async () =>
+      (await api.call<SavedPlanDetail>('GET', `/rollout-plans/${plan.id}`)).body.differences;
+    await setFirst('node_components', 'running_checksum', null);
+    expect(await differences()).toEqual([]);
+    await setFirst('node_components', 'installed_checksum', checksumOf('e'));
+    expect(await differences()).toMatchObject([{ field: 'val-1', code: 'node_changed' }]);
+  });
+
   it('and may be started once everything is as it was again', async () => {
     const plan = await save();
     await api.writeConfig('testchain/templates/c.tmpl', 'other\n');
