@@ -48,16 +48,31 @@ export async function wasInterrupted(service: ManagedService): Promise<boolean> 
   return state === 'restart' && (downInBootId !== boot || performance.timeOrigin - sinceMs > LONG_DOWN_MS);
 }
 
-/** Marks a validator that was interrupted as `unconfirmed`, unless the control plane says who has its key. */
-export async function checkAfterInterruption(service: ManagedService, { onProgress }: KeyCheck): Promise<void> {
+/** The key that a release has cost the node, if its next start would load that again. */
+export async function returningKey({ parts: { keys } }: ManagedService): Promise<string | undefined> {
+  const lost = keys?.lostKey?.();
+  return lost !== undefined && (await keys?.nextKeys())?.includes(lost) ? lost : undefined;
+}
+
+/**
+ * Marks a validator that has not been signing as `unconfirmed`, unless the control plane says who has its key.
+ * @param cause why it has not, unless its upgrade was interrupted
+ * @returns whether the key was confirmed as unused
+ */
+export async function checkAfterInterruption(
+  service: ManagedService,
+  { onProgress }: KeyCheck,
+  cause?: string,
+): Promise<boolean> {
   const { firstContact, runtime } = service.parts;
-  if ((await runtime.status()).state === 'running') return;
+  if ((await runtime.status()).state === 'running') return false;
   // A standby that has taken over keeps the key, even if it is stopped a moment later.
   const wasTakenOver = (): boolean => service.ban !== null && !service.ban.isOutdated;
   // Only a running agent has a connection.
   const answer = firstContact ? await askAboutKey(service, AFTER_INTERRUPTION_MS, onProgress, wasTakenOver) : 'none';
-  if (answer === 'free' || (await service.current()).state !== 'restart') return;
-  await service.set(service.ban ? 'duplicate_key' : 'unconfirmed', service.ban?.holder);
+  if (answer !== 'free' && (await service.current()).state === 'restart')
+    await service.set(service.ban ? 'duplicate_key' : 'unconfirmed', service.ban?.holder ?? cause);
+  return answer === 'free';
 }
 
 async function askAboutKey(

@@ -53,9 +53,11 @@ export interface KeyWatch {
   newKey(isRestored?: boolean): Promise<string | null>;
   /**
    * Call it before the start, because it compares with what is known then. Null if there is nothing to look for.
-   * @param confirmed for a start by hand: the keys that the control plane has found unused
+   * @param confirmed the keys that the control plane has found unused
    */
   startCheck?(confirmed?: readonly string[]): StartCheck | null;
+  /** The validator key that it had until the agent started a release which does not load it. */
+  lostKey?(): string | undefined;
   /** Whether it last ran without an active validator's key. Its node type does not follow a failover. */
   isStandby?(): boolean;
   /** @returns what forgets all that is learnt from now on */

@@ -14,6 +14,7 @@ import {
   checkAfterInterruption,
   endKeyCheck,
   type KeyCheck,
+  returningKey,
   wasInterrupted,
 } from './key-check.ts';
 import type { ManagedService, StartCheck } from './managed-service.ts';
@@ -45,8 +46,9 @@ export function startTimeoutMs({ startMs, stableMs }: StartBudgets): number {
 export async function startService(service: ManagedService, request: StartRequest): Promise<StartResult> {
   const isAutomatic = applies('run_intent', request.purpose);
   try {
-    await (isAutomatic ? awaitRules(service, request) : takeOver(service, request));
-    return await pastDoubleSignCheck(service, request, () => tryStart(service, request));
+    if (!isAutomatic) await takeOver(service, request);
+    const regained = isAutomatic ? await awaitRules(service, request) : undefined;
+    return await pastDoubleSignCheck(service, request, () => tryStart(service, request, regained));
   } catch (error) {
     if (request.purpose === 'undo' && describeError(error).code === 'key_replaced') return 'left_down';
     const hasEnded = isAutomatic && (isGone(error) || describeError(error).code === 'start_failed');
@@ -64,7 +66,7 @@ async function wasStoppedByHand(service: ManagedService): Promise<boolean> {
   return intent.state === 'stopped' && status.restarts === 0 && !status.held;
 }
 
-async function tryStart(service: ManagedService, request: StartRequest): Promise<StartResult> {
+async function tryStart(service: ManagedService, request: StartRequest, regained?: string): Promise<StartResult> {
   const { runtime } = service.parts;
   const { purpose, wanted, budgets } = request;
   const { startMs, stableMs, toleratedRestarts } = budgets;
@@ -89,7 +91,7 @@ async function tryStart(service: ManagedService, request: StartRequest): Promise
       : starting.then(onRunning).then(() => runtime.status());
   };
   while (!isAutomatic || (await mayStart(service, purpose))) {
-    const watched = unlessForeignKey(service, await startCheckOf(service, request), start, launch);
+    const watched = unlessForeignKey(service, await startCheckOf(service, request, regained), start, launch);
     const status = await watched.finally(async () => {
       // From here on, a service that is found stopped was stopped by somebody else.
       if (hasRun && (await service.shouldRun())) await service.set('run');
@@ -103,9 +105,13 @@ async function tryStart(service: ManagedService, request: StartRequest): Promise
   return 'left_down';
 }
 
-async function startCheckOf({ parts: { keys } }: ManagedService, request: StartRequest): Promise<StartCheck | null> {
+async function startCheckOf(
+  { parts: { keys } }: ManagedService,
+  request: StartRequest,
+  regained?: string,
+): Promise<StartCheck | null> {
   if (keys?.startCheck === undefined) return null;
-  if (applies('run_intent', request.purpose)) return keys.startCheck();
+  if (applies('run_intent', request.purpose)) return keys.startCheck(regained ? [regained] : undefined);
   // The control plane has confirmed only the keys that were on the disk.
   return request.needsKeyCheck && !request.force ? keys.startCheck((await keys.nextKeys()) ?? []) : null;
 }
@@ -130,10 +136,18 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
   return false;
 }
 
-/** While a host is away, its validator may be failed over, and the rules on its disk do not show that. */
-async function awaitRules(service: ManagedService, request: StartRequest): Promise<void> {
+/**
+ * While a host is away, or a release runs without its key, its validator may be failed over, and the rules on its disk
+ * do not show that.
+ * @returns the lost key that this start may load again
+ */
+async function awaitRules(service: ManagedService, request: StartRequest): Promise<string | undefined> {
+  const key = (await service.shouldRun()) ? await returningKey(service) : undefined;
+  if (key !== undefined)
+    return (await checkAfterInterruption(service, request, 'its last release ran without its key')) ? key : undefined;
   if (await wasInterrupted(service)) await checkAfterInterruption(service, request);
   else if (service.isValidator && (await service.shouldRun())) await service.parts.firstContact?.();
+  return undefined;
 }
 
 /** A person's start ends every reason to stay down, except that the key's holder is not known to be stopped. */

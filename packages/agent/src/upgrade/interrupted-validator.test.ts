@@ -99,6 +99,34 @@ describe.each([
   });
 });
 
+describe('an undo that gives a validator back the key which its release had lost', () => {
+  async function undo(rules, onDisk = 'AA') {
+    const { agent } = await validator();
+    await agent.send(UPGRADE, {});
+    const allowed = [];
+    agent.keys = {
+      ...{ follow: async () => undefined, newKey: async () => null },
+      ...{ lostKey: () => 'AA', nextKeys: async () => [onDisk] },
+      startCheck: (confirmed = []) => (allowed.push(...confirmed), null),
+    };
+    answer(agent, rules);
+    await agent.send(COMPENSATE, {});
+    return [(await agent.service().stored()).state, allowed];
+  }
+
+  it.each([
+    ['starts it if the key is unused', { checkedKeys: ['AA'] }, ['run', ['AA']]],
+    ['leaves it down without a confirmation', { checkedKeys: [] }, ['unconfirmed', []]],
+    ['leaves it down if a standby has taken over', { checkedKeys: [], bans: [BAN] }, ['duplicate_key', []]],
+  ])('%s', async (_, rules, expected) => {
+    expect(await undo(rules)).toEqual(expected);
+  });
+
+  it('allows no key that is not on the disk beforehand', async () => {
+    expect(await undo({ checkedKeys: ['AA'] }, 'BB')).toEqual(['run', []]);
+  });
+});
+
 describe('a validator whose agent returns at once', () => {
   it('is not started before the control plane has had its say', async () => {
     const { agent, ban } = await validator();

@@ -8,7 +8,7 @@ export interface RunIntent {
   readonly state: RunState;
   /** Epoch milliseconds of the last change of `state`. */
   readonly sinceMs: number;
-  /** The node that has its key, or what showed a safety stop. */
+  /** The node that has its key, what showed a safety stop, or why its key needed a confirmation. */
   readonly detail?: string | undefined;
   /** The service was last seen enabled. Many run without that, so only the change shows what the operator wants. */
   readonly wasEnabled?: boolean | undefined;
@@ -43,7 +43,8 @@ const WHY_DOWN = {
   safety_stop: (detail: string) => `it stopped itself for safety (${detail}), so its keys may be in use elsewhere`,
   duplicate_key: (detail: string) => `${detail} has loaded the same validator key`,
   key_replaced: () => 'it was given another validator key after its last start, and that key may be in use elsewhere',
-  unconfirmed: () => 'its upgrade was interrupted, and the control plane has not confirmed that no standby took over',
+  unconfirmed: (detail: string) =>
+    `${detail || 'its upgrade was interrupted'}, and the control plane has not confirmed that no standby took over`,
 };
 
 export function shouldRun({ state }: Pick<RunIntent, 'state'>): boolean {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { stateFile } from '../../lifecycle/state-file.ts';
 import { ComponentProbes } from '../../probes/component-probes.ts';
 import { addressOf, ValidatorRpcServer } from '../../testing/validator-rpc-server.ts';
@@ -32,7 +32,8 @@ async function node() {
     give,
     isStandby: () => rivals.isStandby(),
     follow: (own) => rivals.follow(child.pid, own),
-    check: (mainPid = child.pid) => rivals.startCheck()({ mainPid }),
+    lostKey: () => rivals.lostKey(),
+    check: (mainPid = child.pid, confirmed = undefined) => rivals.startCheck(confirmed)({ mainPid }),
   };
 }
 
@@ -79,4 +80,51 @@ it("does not take a restart between a failed start and its undo for an operator'
   await give(STAKED);
   await follow();
   expect(await check()).toMatchObject({ key: STAKED });
+});
+
+describe.each([
+  ['names another key file', SPARE],
+  ['ignores its key file', STAKED],
+])('a validator whose release %s', (_, inFile) => {
+  async function afterRelease(confirmed = undefined) {
+    const validator = await node();
+    await validator.give(STAKED);
+    await validator.follow(STAKED);
+    await validator.give(inFile);
+    await validator.check(undefined, confirmed);
+    await validator.follow(SPARE);
+    return validator;
+  }
+
+  it('has lost its key, also after a second such release, and needs a confirmation to get it back', async () => {
+    const { give, follow, check, lostKey } = await afterRelease();
+    await check(undefined, inFile === STAKED ? [STAKED] : undefined);
+    await follow(SPARE);
+    expect(lostKey()).toBe(STAKED);
+    await give(STAKED);
+    expect([await check(), await check(undefined, [STAKED])]).toMatchObject([{ key: STAKED }, 'own']);
+    await follow(STAKED);
+    expect(lostKey()).toBeUndefined();
+  });
+
+  it('has no claim to it once its operator has given it another', async () => {
+    const { give, follow, lostKey } = await afterRelease();
+    await give(addressOf('new'));
+    await follow(addressOf('new'));
+    expect(lostKey()).toBeUndefined();
+  });
+
+  it('has no claim to it if its operator has made that start', async () => {
+    expect((await afterRelease([inFile])).lostKey()).toBeUndefined();
+  });
+});
+
+it("does not count a remote signer's key as lost, because no file may bring that back", async () => {
+  const { give, follow, check, lostKey } = await node();
+  await give(STAKED, SIGNER);
+  await follow(STAKED);
+  await give(SPARE);
+  await check();
+  await follow(SPARE);
+  expect(lostKey()).toBeUndefined();
 });

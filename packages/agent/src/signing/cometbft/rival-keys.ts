@@ -20,6 +20,8 @@ interface KnownKeys {
   /** The key that the node last ran with; empty if its remote signer has not shown it. */
   readonly own: string;
   readonly isRemote: boolean;
+  /** Its validator key before the agent's last start, for as long as its key file stays as that start has shown it. */
+  readonly before?: { readonly key: string; readonly inFile: string | null } | undefined;
 }
 
 /**
@@ -52,6 +54,7 @@ export class RivalKeys {
       validators: listed?.sort() ?? known?.validators ?? [],
       own: own ?? live.address ?? known?.own ?? '',
       isRemote: live.address === null,
+      before: known?.before?.inFile === live.address ? known.before : undefined,
     });
     if (own !== undefined && listed !== null) this.#asked = { mainPid, own, atMs: Date.now() };
   }
@@ -61,18 +64,27 @@ export class RivalKeys {
     return validators.length > 0 && !validators.includes(own);
   }
 
-  /** Null if no rival is known. */
-  startCheck(confirmed: readonly string[] = []): StartCheck | null {
-    const { validators = [], own, isRemote } = this.record.read() ?? {};
+  /** The validator key that a release has cost the node. One that its operator took away may be in use anywhere. */
+  lostKey(): string | undefined {
+    const { before, own } = this.record.read() ?? {};
+    return before?.key === own ? undefined : before?.key;
+  }
+
+  /** Null if the validators are not known. */
+  startCheck(confirmed?: readonly string[]): StartCheck | null {
+    const { validators = [], own = '', isRemote, before } = this.record.read() ?? {};
+    if (validators.length === 0) return null;
     // The key of a remote signer must not be loaded from a file either.
-    const rivals = validators.filter((one) => (isRemote || one !== own) && !confirmed.includes(one));
-    if (rivals.length === 0) return null;
+    const rivals = validators.filter((one) => (isRemote || one !== own) && !confirmed?.includes(one));
+    const key = validators.includes(own) && !isRemote ? own : before?.key;
     return async ({ mainPid }) => {
       const live = mainPid === null ? null : await this.#liveKey(mainPid);
       this.#doubtsUntilMs = performance.now() + DOUBT_MS;
       if (live === null) return 'unknown';
       if (live.address !== null && rivals.includes(live.address)) return { pid: live.pid, key: live.address };
       this.#doubtsUntilMs = 0;
+      const known = this.record.read();
+      if (known && key && !confirmed) await this.record.write({ ...known, before: { key, inFile: live.address } });
       return 'own';
     };
   }

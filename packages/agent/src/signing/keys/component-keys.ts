@@ -47,6 +47,10 @@ export class ComponentKeys implements KeyWatch {
     return this.#rivals.isStandby();
   }
 
+  lostKey(): string | undefined {
+    return this.#rivals.lostKey();
+  }
+
   startCheck(confirmed?: readonly string[]): StartCheck | null {
     const checks = this.#services.flatMap((keys) => keys.startCheck() ?? []);
     const ofCometBft = this.#rivals.startCheck(confirmed);
