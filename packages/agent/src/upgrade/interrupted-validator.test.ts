@@ -107,7 +107,7 @@ describe('an undo that gives a validator back the key which its release had lost
     agent.keys = {
       ...{ follow: async () => undefined, newKey: async () => null },
       ...{ lostKey: () => 'AA', nextKeys: async () => [onDisk] },
-      startCheck: (confirmed = []) => (allowed.push(...confirmed), null),
+      startCheck: (confirmed = []) => void allowed.push(...confirmed),
     };
     answer(agent, rules);
     await agent.send(COMPENSATE, {});
