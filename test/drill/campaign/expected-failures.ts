@@ -63,4 +63,10 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /fork.*,(crashes-(at-)?once|old-build)/,
     shownBy: 'compose,replaced-fork-release,crashes-once,scripted-failover@before:sentry-1,chain-halt@swap:first',
   },
+  {
+    why: 'The incident for a stalled check stays open after a later release has repaired the node.',
+    faults: ['incident-stays-open'],
+    where: /fork.*,loses-key/,
+    shownBy: 'systemd,halt-height-fork,loses-key,starved-cpu@armed:sentry-1',
+  },
 ];
