@@ -332,8 +332,16 @@ export const MUTANTS = [
     name: 'answer-counts-as-confirmation',
     guarantee: 'After an interrupted upgrade, a validator is started only if the control plane confirms its key.',
     file: `${AGENT}/lifecycle/key-check.ts`,
-    find: "answer === 'free' ||",
-    replace: "answer !== 'banned' ||",
+    find: "answer !== 'free' &&",
+    replace: "answer === 'banned' &&",
+    test: `${AGENT}/upgrade/interrupted-validator.test.ts`,
+  },
+  {
+    name: 'lost-key-returns-unasked',
+    guarantee: 'A key that a release has lost is loaded again only if the control plane confirms that it is unused.',
+    file: `${AGENT}/lifecycle/start-service.ts`,
+    find: "await checkAfterInterruption(service, request, 'its last release ran without its key')",
+    replace: 'key.length > 0',
     test: `${AGENT}/upgrade/interrupted-validator.test.ts`,
   },
   {
