@@ -20,8 +20,10 @@ describe.skipIf(!hostsAvailable())('a node that answers only JSON-RPC', () => {
     const chain = lab.chain('coin', jsonChain('coind', { healthy_expression: 'metrics.syncing == 0' }));
     expect((await lab.join(lab.host, chain, { components: [node.component] })).height).toBeGreaterThan(0);
 
-    const bad = await chain.upgrade(offerTiny(lab, chain, { binary: 'coind', version: 'v3', behaviour: 'stalls' }));
-    expect(bad.summary).toMatch(/^failed ROLLED_BACK: .*healthy/);
+    // With one node and no reference, the chain may have halted, so the operator decides.
+    const bad = await chain.stall(offerTiny(lab, chain, { binary: 'coind', version: 'v3', behaviour: 'stalls' }));
+    expect(JSON.stringify(bad.rollout.why)).toContain('healthy_expression');
+    expect((await chain.rollBack(bad)).rollout.status).toBe('rolled_back');
 
     const good = await chain.upgrade(offerTiny(lab, chain, { binary: 'coind', version: 'v2' }));
     expect(good.summary).toMatch(/^succeeded/);
