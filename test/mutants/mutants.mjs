@@ -340,8 +340,8 @@ export const MUTANTS = [
     name: 'lost-key-returns-unasked',
     guarantee: 'A key that a release has lost is loaded again only if the control plane confirms that it is unused.',
     file: `${AGENT}/lifecycle/start-service.ts`,
-    find: "await checkAfterInterruption(service, request, 'its last release ran without its key')",
-    replace: 'key.length > 0',
+    find: 'await confirmNoTakeover(service, request, key && LOST_KEY)',
+    replace: 'key !== undefined || (await confirmNoTakeover(service, request))',
     test: `${AGENT}/upgrade/interrupted-validator.test.ts`,
   },
   {

@@ -12,6 +12,7 @@ export const AFTER_INTERRUPTION_MS = 120_000;
 const UNTIL_RUNNING_MS = 100_000;
 /** Longer than a restart of the agent. After that, somebody may have failed over. */
 const LONG_DOWN_MS = 300_000;
+export const LOST_KEY = 'its last release ran without its key';
 
 export interface KeyCheck extends Pick<Start, 'onProgress'> {
   /** For a start by hand: a key that the control plane has not confirmed is refused, instead of a warning. */
@@ -59,7 +60,7 @@ export async function returningKey({ parts: { keys } }: ManagedService): Promise
  * @param cause why it has not, unless its upgrade was interrupted
  * @returns whether the key was confirmed as unused
  */
-export async function checkAfterInterruption(
+export async function confirmNoTakeover(
   service: ManagedService,
   { onProgress }: KeyCheck,
   cause?: string,

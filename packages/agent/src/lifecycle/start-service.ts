@@ -11,9 +11,10 @@ import { keepDown } from './keep-down.ts';
 import {
   AFTER_INTERRUPTION_MS,
   awaitKeyCheck,
-  checkAfterInterruption,
+  confirmNoTakeover,
   endKeyCheck,
   type KeyCheck,
+  LOST_KEY,
   returningKey,
   wasInterrupted,
 } from './key-check.ts';
@@ -143,10 +144,9 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
  */
 async function awaitRules(service: ManagedService, request: StartRequest): Promise<string | undefined> {
   const key = (await service.shouldRun()) ? await returningKey(service) : undefined;
-  if (key !== undefined)
-    return (await checkAfterInterruption(service, request, 'its last release ran without its key')) ? key : undefined;
-  if (await wasInterrupted(service)) await checkAfterInterruption(service, request);
-  else if (service.isValidator && (await service.shouldRun())) await service.parts.firstContact?.();
+  if (key !== undefined || (await wasInterrupted(service)))
+    return (await confirmNoTakeover(service, request, key && LOST_KEY)) ? key : undefined;
+  if (service.isValidator && (await service.shouldRun())) await service.parts.firstContact?.();
   return undefined;
 }
 

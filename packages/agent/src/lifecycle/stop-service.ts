@@ -7,7 +7,7 @@ import { noteProgress } from '../host/work-progress.ts';
 import { type RuntimeStatus, ServiceRemoved } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
 import { POLL_MS } from './first-key.ts';
-import { endKeyCheck, wasInterrupted } from './key-check.ts';
+import { endKeyCheck, LOST_KEY, wasInterrupted } from './key-check.ts';
 import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
 
 /** `named`: a person was told that the node is down. `halted`: it is down for its fork. */
@@ -97,11 +97,14 @@ export async function whyStaysDown(service: ManagedService, kind: StopOccasion['
   if (ban !== null) return whyDown({ state: 'duplicate_key', detail: ban.holder });
   const { intent, status } = await service.peek();
   // Only a running agent can ask the control plane.
-  if (intent.state === 'restart' && !service.parts.firstContact && (await wasInterrupted(service)))
-    return whyDown({ ...intent, state: 'unconfirmed' });
+  const canAsk = service.parts.firstContact !== undefined;
+  if (!canAsk && (await wasInterrupted(service))) return whyDown({ state: 'unconfirmed' });
   const isDisabledValidator = isValidator && isFailedAndDisabled(status);
   const hasNewKey = await service.hasNewKey();
-  return whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator, hasNewKey }) });
+  const why = whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator, hasNewKey }) });
+  // Whether that key returns shows only once the files are restored.
+  const needsKeyBack = !canAsk && service.parts.keys?.lostKey?.() !== undefined;
+  return why ?? (needsKeyBack ? whyDown({ state: 'unconfirmed', detail: LOST_KEY }) : null);
 }
 
 function isFailedAndDisabled({ state, crashed, autostart }: RuntimeStatus): boolean {

@@ -122,6 +122,16 @@ describe('an undo that gives a validator back the key which its release had lost
     expect(await undo(rules)).toEqual(expected);
   });
 
+  it.each(['undo', 'attempt'])('is previewed as staying down if no agent runs that could ask (%s)', async (kind) => {
+    const { agent } = await validator();
+    await agent.send(UPGRADE, {});
+    // The key file is named by a config that has yet to be restored.
+    agent.keys = { follow: async () => undefined, newKey: async () => null, lostKey: () => 'AA' };
+    expect(await whyStaysDown(agent.service(), kind)).toContain('its last release ran without its key');
+    agent.firstContact = async () => true;
+    expect(await whyStaysDown(agent.service(), kind)).toBeNull();
+  });
+
   it('allows no key that is not on the disk beforehand', async () => {
     expect(await undo({ checkedKeys: ['AA'] }, 'BB')).toEqual(['run', []]);
   });

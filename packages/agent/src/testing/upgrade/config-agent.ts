@@ -102,6 +102,7 @@ export class ConfigAgent {
     const environment = {
       store: AttemptStore.look(this.#folder, () => undefined),
       now: () => Date.now() + this.clockAheadMs,
+      firstContact: this.firstContact,
     };
     return serviceOf(environment, { binaryName: 'node', runtime: new FakeRuntime(this.host), keys: this.keys });
   }
