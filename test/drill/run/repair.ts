@@ -35,7 +35,19 @@ export async function repair(run: Run): Promise<void> {
     nodes.length > 0
       ? [['--batch-size', '2', '--node', ...nodes], { nodes, state: { release } }]
       : [run.forkFlags, run.goal({ release })];
-  await run.type([...(await run.release(release, 'good')), ...scope], { goal });
+  const { output } = await run.type([...(await run.release(release, 'good')), ...scope], { goal });
+  await retryAsAdvised(run, output);
+}
+
+/** A validator that crashes between the plan and its turn is started only on the operator's word. */
+async function retryAsAdvised(run: Run, output: string): Promise<void> {
+  const node = /! (\S+) +failed.*then run `hoodctl rollout retry`/.exec(output)?.[1];
+  if (node === undefined) return;
+  await run.type(['hoodctl', 'rollout', 'retry', 'latest', node], { isAdvised: true });
+  await run.sees(120, ({ said }) => said?.rollout?.nodes[node] === 'succeeded');
+  if (run.latest.said?.rollout?.status !== 'paused') return;
+  await run.type(['hoodctl', 'rollout', 'resume', 'latest', '--reason', 'advised'], { isAdvised: true });
+  await run.type(['hoodctl', 'rollout', 'status', 'latest', '--watch', '--timeout', '3m']);
 }
 
 function inNeedOfFix({ history }: Run): string[] {
