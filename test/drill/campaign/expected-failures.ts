@@ -69,4 +69,10 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /fork.*,loses-key/,
     shownBy: 'systemd,halt-height-fork,loses-key,starved-cpu@armed:sentry-1',
   },
+  {
+    why: 'A standby that gets the key during its swap goes back to the old release, and the fix then leaves it stopped.',
+    faults: ['false-success', 'no-way-out'],
+    where: /fork,.*failover-from-dead-host@swap/,
+    shownBy: 'systemd,halt-height-fork,refuses-peers,failover-from-dead-host@swap:standby,node-added@armed:standby',
+  },
 ];
