@@ -103,6 +103,23 @@ const asking = (key: string) =>
     signing: { unit: 'block', localKeys: { ids: [key] } },
   });
 
+it.each([
+  ['the last signer, beside a validator that had crashed', 'standby', { bans: [], checkedKeys: ['AA'] }],
+  ['no node from which another has taken it since', 'old', { bans: [{ holderRuns: false }] }],
+])('returns a key that a release had lost to %s', async (_, last, expected) => {
+  const nodes = await failover(['AA']);
+  const { old, standby } = nodes;
+  const voting = componentReport({ signing: { ...signing(['AA']).signing, standing: 'active' } });
+  await standby.report(voting);
+  await nodes[last].report(voting);
+  // Such a release may generate another key at each start.
+  for (const key of ['BB', 'CC']) await standby.report(signing([key]));
+  await standby.report(asking('AA'));
+  await old.report(down(true));
+  await standby.nextRules();
+  expect(standby.rules()).toMatchObject(expected);
+});
+
 it('keeps confirming the key of a node that asks to start, also if no other node has it', async () => {
   const { old } = await failover([]);
   await old.report(asking('CC'));

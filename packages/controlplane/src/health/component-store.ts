@@ -54,13 +54,13 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
     insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid, checkpoints,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
            crashed, other_instances, health_error, halt_height, halt_plan, health, local_keys, fork_schedule, host_changes,
-           image, keys_loaded_at)
+           image, keys_loaded_at, staked_key, staked_key_loaded_at)
     select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
            binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int, checkpoints jsonb,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
            halt_height bigint, halt_plan text, health text, local_keys text[], fork_schedule jsonb, host_changes text[],
-           image text, keys_loaded_at timestamptz)
+           image text, keys_loaded_at timestamptz, staked_key text, staked_key_loaded_at timestamptz)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
@@ -70,8 +70,12 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
       crashed = excluded.crashed, other_instances = excluded.other_instances, health_error = excluded.health_error,
       halt_height = excluded.halt_height, halt_plan = excluded.halt_plan, fork_schedule = excluded.fork_schedule,
       health = excluded.health, local_keys = coalesce(excluded.local_keys, old.local_keys),
-      keys_loaded_at = case when excluded.local_keys <> old.local_keys then excluded.keys_loaded_at
-                            else coalesce(excluded.keys_loaded_at, old.keys_loaded_at) end,
+      keys_loaded_at = coalesce(excluded.keys_loaded_at, case
+        when (excluded.local_keys <> old.local_keys) is not true then old.keys_loaded_at
+        when excluded.local_keys = array[old.staked_key] then old.staked_key_loaded_at
+      end),
+      staked_key = coalesce(excluded.staked_key, old.staked_key),
+      staked_key_loaded_at = coalesce(excluded.staked_key_loaded_at, old.staked_key_loaded_at),
       restart_times = case
         when excluded.restarts < old.restarts or excluded.installed_checksum is distinct from old.installed_checksum
           then '{}'
@@ -135,6 +139,7 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     local_keys: report.signing?.localKeys?.ids.slice(0, MAX_LOCAL_KEYS).map((id) => storableText(id, 100)) ?? null,
     // Postgres reads this as the time of the transaction, which `updated_at` gets too.
     keys_loaded_at: report.signing?.keys?.count ? 'now' : null,
+    ...stakedKeyOf(report),
     health_error:
       storableText(
         report.metricsError.startsWith(UNREADABLE) ? maskUrls(report.metricsError) : (judged?.error ?? ''),
@@ -144,4 +149,9 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,
     fork_schedule: storedForkReport(report.forkSchedule),
   };
+}
+
+function stakedKeyOf({ signing }: ComponentReport): { staked_key: string; staked_key_loaded_at: 'now' } | null {
+  const key = signing?.standing === 'active' && signing.keys?.count === 1 ? signing.localKeys?.ids[0] : undefined;
+  return key ? { staked_key: storableText(key, 100), staked_key_loaded_at: 'now' } : null;
 }

@@ -320,6 +320,8 @@ export interface NodeComponentsTable {
   host_changes: Generated<string[]>;
   image: string | null;
   keys_loaded_at: Date | null;
+  staked_key: string | null;
+  staked_key_loaded_at: Date | null;
 }
 
 export interface NodeConfigStateTable {
