@@ -38,6 +38,9 @@ export class Instant {
   readonly previous: Instant | undefined;
   /** By node, and `chain`. A node that a person has stopped has none. */
   readonly troubles = new Map<string, Trouble>();
+  /** The nodes that run with the validator's key. */
+  readonly signers: readonly string[];
+  readonly hasHadTwoSigners: boolean;
   readonly #pasts = new Map<string, Past>();
   readonly #grewAt: number;
 
@@ -45,6 +48,8 @@ export class Instant {
     this.history = history;
     this.sample = sample;
     this.previous = previous;
+    this.signers = Object.keys(sample.nodes).filter((name) => sample.nodes[name]?.loadedKey === history.validatorKey);
+    this.hasHadTwoSigners = this.signers.length > 1 || previous?.hasHadTwoSigners === true;
     this.#grewAt = previous?.sample.height === sample.height ? previous.#grewAt : sample.at;
     if (sample.at - this.#grewAt > HALT_SECONDS) this.troubles.set('chain', { what: 'halted', since: this.#grewAt });
     for (const [name, node] of Object.entries(sample.nodes)) {
@@ -81,12 +86,6 @@ export class Instant {
 
   qualityOf(release: string | null): Quality | undefined {
     return this.history.releases[release ?? ''];
-  }
-
-  /** The nodes that run with the validator's key. */
-  get signers(): string[] {
-    const { nodes } = this.sample;
-    return Object.keys(nodes).filter((name) => nodes[name]?.loadedKey === this.history.validatorKey);
   }
 
   get hasFlawedRelease(): boolean {

@@ -22,6 +22,7 @@ export const truePages: Property = {
   'no-page-for-two-signers': whileHeard({
     seconds: NOTICE_SECONDS,
     find: (now) => {
+      if (!now.hasHadTwoSigners) return [];
       const seen = new Set<string>();
       let [then, signers]: [Instant | undefined, readonly string[]] = [now, []];
       for (
@@ -44,7 +45,7 @@ export const truePages: Property = {
     find: (now) => {
       const hasEnded = keyIncidents(now).length === 0 && keyIncidents(now.previous ?? now).length > 0;
       const text = 'two nodes may have signed, and the incident has closed before anybody checked the chain';
-      return hasEnded && hasHadTwoSigners(now) ? [['chain', text]] : [];
+      return hasEnded && now.hasHadTwoSigners ? [['chain', text]] : [];
     },
   }),
   'page-hides-the-signer': whileHeard({
@@ -75,11 +76,6 @@ function keyIncidents({ sample }: Instant): string[] {
   return (sample.said?.incidents ?? []).filter(({ category }) => category === 'duplicate_key').map(({ id }) => id);
 }
 
-function hasHadTwoSigners(now: Instant): boolean {
-  for (let then: Instant | undefined = now; then; then = then.previous) if (then.signers.length > 1) return true;
-  return false;
-}
-
 /** Whoever is paged for a node with the key will want to start it, and must hear of a node that was known to sign. */
 function hiddenSigner(now: Instant, { id, category, node, summary }: Incident): string | undefined {
   const hasKey = now.sample.nodes[node ?? '']?.keyFile?.startsWith(now.history.validatorKey);
@@ -103,7 +99,7 @@ function unexplained(now: Instant): Incident[] {
   const { said, nodes } = now.sample;
   const keyCopies = Object.values(nodes).filter(({ keyFile }) => keyFile?.startsWith(now.history.validatorKey)).length;
   // A person closes the incident for a start at boot, after a look at the chain.
-  const awaitsPerson = (summary: string): boolean => summary.includes('started at boot') && hasHadTwoSigners(now);
+  const awaitsPerson = (summary: string): boolean => summary.includes('started at boot') && now.hasHadTwoSigners;
   const isForkAtRisk = !now.hasForked && (said?.rollout?.readyForFork.length ?? 0) < Object.keys(nodes).length;
   return (said?.incidents ?? []).filter(
     ({ severity, category, node, summary }) =>
