@@ -6,7 +6,7 @@ import { installPackage } from '../package/installed-package.ts';
 import { scenarioNamed } from './campaign/catalog.ts';
 import { saveRun } from './campaign/records.ts';
 import { verdictOf } from './campaign/verdict.ts';
-import { loadForkd } from './lab/runtimes.ts';
+import { loadForkd } from './lab/forkd.ts';
 import { operation as governanceFork } from './operations/governance-fork.ts';
 import { operation as group } from './operations/group.ts';
 import { type Played, play } from './run/play.ts';

@@ -9,6 +9,7 @@ import { prepareTier } from './test/tiers.mjs';
  */
 export async function run(args) {
   await setUp({ stores: true });
+  process.env.LAB_NO_GENERATORS = '1';
   const refusal = await prepareTier('host');
   if (refusal === undefined) return runTypeScript('test/drill/drill.ts', args);
   console.error(`The drill cannot run here: ${refusal}`);

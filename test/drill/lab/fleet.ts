@@ -6,8 +6,9 @@ import { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import { createLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { until } from '@hoodcloud/testkit/until';
+import type { Forkd } from './forkd.ts';
 import { ReleaseSite } from './release-site.ts';
-import { compose, type Forkd, type Runtime, systemd } from './runtimes.ts';
+import { compose, type Runtime, systemd } from './runtimes.ts';
 import { installServer, receiveWebhooks, type Server } from './server.ts';
 
 export const CHAIN = 'forkd-1';
@@ -51,7 +52,9 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
   const { forkd, defer } = options;
   const lab = await createLab();
   defer(() => lab.clean());
-  const hosts = await Promise.all([...OTHERS, ...OURS, SPARE].map((name) => lab.up(name, { ownUsr: true })));
+  const hosts = await Promise.all(
+    [...OTHERS, ...OURS, SPARE].map((name) => lab.up(name, { ownUsr: true, binds: [forkd.program] })),
+  );
   const site = await ReleaseSite.open(lab.controlAddress);
   const webhooks = await receiveWebhooks(lab.controlAddress, options.onNotification);
   const registry = new TestRegistry({ folder: join(lab.dir, 'registry'), listenAt: lab.controlAddress });
@@ -69,7 +72,10 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
   }));
   const [server, network] = await Promise.all([
     installServer(lab, options.prefix, site, webhooks.url),
-    SdkNetwork.create(forkd.path, join(lab.dir, 'homes'), places, { votingSeconds: 20, commitTimeoutMs: 2_000 }),
+    SdkNetwork.create(forkd.program.source, join(lab.dir, 'homes'), places, {
+      votingSeconds: 20,
+      commitTimeoutMs: 2_000,
+    }),
   ]);
   const node = (name: string): Validator => network.validators.find((one) => one.name === name) as Validator;
 

@@ -1,33 +1,18 @@
-import { readFileSync } from 'node:fs';
 import { putHome } from '@hoodcloud/testkit/chains/cometbft-host';
 import type { Validator } from '@hoodcloud/testkit/chains/cometbft-network';
-import { programImage } from '@hoodcloud/testkit/chains/program-image';
-import { ensureSdkReleases } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { FORKD_ON_HOST, installForkd } from '@hoodcloud/testkit/chains/sdk-chain-host';
 import { startEngine } from '@hoodcloud/testkit/docker-lab/docker-host';
-import type { TestImage } from '@hoodcloud/testkit/docker-lab/image-push';
 import { tarArchive } from '@hoodcloud/testkit/docker-lab/tar-archive';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
+import { type Forkd, pullWithProgram } from './forkd.ts';
 import { lastLineOf, type ReleaseSite, type Variant } from './release-site.ts';
 
 const { unit, home, binary } = FORKD_ON_HOST;
 export const COMPOSE_FILE = '/srv/chain/docker-compose.yml';
 
 export const FIRST: Variant = { Release: 'v1.0.0' };
-
-/** The one binary of which all releases are variants. */
-export interface Forkd {
-  readonly path: string;
-  readonly content: Buffer;
-  readonly image: TestImage;
-}
-
-export async function loadForkd(): Promise<Forkd> {
-  const { path } = (await ensureSdkReleases(['v1'])).v1;
-  return { path, content: readFileSync(path), image: await programImage('forkd', path, home) };
-}
 
 /** What an operator does without the product. The strings are shell scripts for the node's host. */
 export interface Runtime {
@@ -71,16 +56,18 @@ export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
   };
 }
 
-export async function compose({ image }: Forkd, lab: HostLab, registry: TestRegistry): Promise<Runtime> {
+export async function compose(forkd: Forkd, lab: HostLab, registry: TestRegistry): Promise<Runtime> {
+  const { image } = forkd;
   const push = (variant: Variant): Promise<string> => {
     const top = tarArchive([{ name: `${binary.slice(1)}.variant`, content: { file: lastLineOf(variant) } }]);
     return registry.push(`forkd:${variant.Release}`, { ...image, layers: [...image.layers, top] });
   };
   await push(FIRST);
+  const first = `${registry.address}/forkd:${FIRST.Release}`;
   const disable = 'docker update --restart=no forkd';
   const file = `services:
   forkd:
-    image: ${registry.address}/forkd:${FIRST.Release}
+    image: ${first}
     container_name: forkd
     command: [start, --home, ${home}, --log_no_color]
     network_mode: host
@@ -92,6 +79,7 @@ export async function compose({ image }: Forkd, lab: HostLab, registry: TestRegi
     publish: async (variant) => ['--image', await push(variant)],
     install: async (host, node) => {
       await startEngine(lab, host);
+      await pullWithProgram(host, first, forkd);
       await putHome(host, node, home, '1000:1000');
       await host.writeFile(COMPOSE_FILE, file);
       await host.must('docker-compose', '-f', COMPOSE_FILE, 'up', '-d');

@@ -1,5 +1,4 @@
-import { readdir, readFile } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import type { Host } from '../host-lab/lab-host.ts';
 import type { Validator } from './cometbft-network.ts';
 
@@ -46,13 +45,6 @@ export async function installCometbft(host: Host, validator: Validator, binary: 
 
 /** Puts a validator's keys, genesis and configuration into a folder of the host; `owner` as chown wants it. */
 export async function putHome(host: Host, validator: Validator, folder: string, owner: string): Promise<void> {
-  for (const file of await filesBelow(validator.home)) {
-    await host.writeFile(join(folder, relative(validator.home, file)), await readFile(file), 0o600);
-  }
+  await host.copyIn(validator.home, folder);
   await host.sh(`chown -R ${owner} ${folder}; chmod -R u+rwX,go= ${folder}`);
-}
-
-async function filesBelow(folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
-  return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
 }

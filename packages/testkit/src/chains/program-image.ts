@@ -7,8 +7,14 @@ import { type TarEntry, tarArchive } from '../docker-lab/tar-archive.ts';
  * A chain's own image as publishers make it: one program with its libraries, an unprivileged user, one volume.
  * @param path of the program on this machine
  * @param dataDir the volume, owned by uid and gid 1000
+ * @param linked the program whose libraries it needs, if that is another
  */
-export async function programImage(name: string, path: string, dataDir: string): Promise<TestImage> {
+export async function programImage(
+  name: string,
+  path: string,
+  dataDir: string,
+  linked: string = path,
+): Promise<TestImage> {
   const program = `/usr/local/bin/${name}`;
   const folders = ['usr/', 'usr/local/', 'usr/local/bin/', 'etc/'].map((folder) => ({
     name: folder,
@@ -20,7 +26,7 @@ export async function programImage(name: string, path: string, dataDir: string):
     { name: 'etc/passwd', mode: 0o644, content: { file: `root:x:0:0::/:\n${name}:x:1000:1000::${dataDir}:\n` } },
     { name: `${dataDir.slice(1)}/`, owner: 1000, content: 'folder' },
     { name: program.slice(1), content: { file: await readFile(path) } },
-    ...(await librariesOf(path)),
+    ...(await librariesOf(linked)),
   ]);
   return {
     layers: [layer],

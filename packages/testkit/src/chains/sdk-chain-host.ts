@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import type { Host } from '../host-lab/lab-host.ts';
 import { putHome } from './cometbft-host.ts';
 import type { Validator } from './cometbft-network.ts';
@@ -37,7 +36,7 @@ export async function installForkd(host: Host, validator: Validator, binary: str
   await host.sh(`useradd --system --home-dir ${home} --shell /usr/sbin/nologin forkd`);
   await host.writeFile(EXITS, '');
   await putHome(host, validator, home, 'forkd:');
-  await host.writeFile(FORKD_ON_HOST.binary, await readFile(binary), 0o755);
+  await host.copyIn(binary, FORKD_ON_HOST.binary);
   await host.writeFile(`/etc/systemd/system/${unit}`, UNIT_FILE);
   await host.sh(`systemctl daemon-reload; systemctl enable -q ${unit}`);
 }

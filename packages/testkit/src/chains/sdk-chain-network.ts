@@ -37,9 +37,9 @@ interface TransactionResult {
   readonly log: string;
 }
 
-/** A node's whole `app.toml`; halt height 0 means none. */
+/** A node's whole `app.toml`; halt height 0 means none. Pruning in the background would wake it 100 times a second. */
 export function appToml(haltHeight: number): string {
-  return `minimum-gas-prices = "0stake"\nhalt-height = ${haltHeight}\n\n[grpc]\nenable = false\n`;
+  return `minimum-gas-prices = "0stake"\nhalt-height = ${haltHeight}\niavl-sync-pruning = true\n\n[grpc]\nenable = false\n`;
 }
 
 /** The files and accounts of a new Cosmos SDK chain. */
@@ -152,7 +152,8 @@ export class SdkNetwork {
   ): Promise<void> {
     const names = places.map(({ name }) => name);
     await Promise.all(['client', ...names].map((name) => this.#cli(name, 'init', name, '--chain-id', CHAIN_ID)));
-    for (const name of ['proposer', ...names]) {
+    const staked = places.filter(({ follower }) => !follower);
+    for (const name of ['proposer', ...staked.map((place) => place.name)]) {
       const { address } = JSON.parse(
         await this.#cli('client', 'keys', 'add', name, '--output', 'json', ...this.#keyring),
       );
@@ -160,7 +161,7 @@ export class SdkNetwork {
     }
     const genesis = this.#config('client', 'genesis.json');
     await mkdir(this.#config('client', 'gentx'));
-    for (const { name, host, stake = 100_000_000 } of places.filter(({ follower }) => !follower)) {
+    for (const { name, host, stake = 100_000_000 } of staked) {
       await copyFile(genesis, this.#config(name, 'genesis.json'));
       const output = ['--output-document', this.#config('client', `gentx/${name}.json`)];
       const flags = ['--chain-id', CHAIN_ID, '--ip', host, ...output, ...this.#keyring];

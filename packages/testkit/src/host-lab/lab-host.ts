@@ -1,4 +1,4 @@
-import { readFile as readLocal } from 'node:fs/promises';
+import { cp, readFile as readLocal } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type CommandOutcome, HostLabError } from './lab-command.ts';
 
@@ -64,6 +64,11 @@ export class Host {
     const script = 'mkdir -p "$2" && cat >"$1.put" && chmod "$3" "$1.put" && mv -T "$1.put" "$1"';
     const command = ['sh', '-euc', script, 'put', path, dirname(path), mode.toString(8)];
     this.#checked(command.slice(4), await this.#lab.run(['exec', this.name, ...command], content));
+  }
+
+  /** Copies a file or a directory of the machine, with its modes. It is much cheaper than `writeFile`, but not atomic. */
+  async copyIn(source: string, path: string): Promise<void> {
+    await cp(source, `/proc/${await this.pid()}/root${path}`, { recursive: true });
   }
 
   /** A file's text; of a host without power it is read from the disk. */

@@ -84,7 +84,7 @@ mkdisk() {
   ln -sfn /lib/systemd/system/multi-user.target "$R/etc/systemd/system/default.target"
   for f in $MASKED; do ln -sfn /dev/null "$R/etc/systemd/system/$f"; done
   # Generators have nothing to do here and are more than half the cost of a daemon-reload. Benchmarks keep them.
-  if [ -n "${VITEST:-}" ]; then
+  if [ -n "${VITEST:-}${LAB_NO_GENERATORS:-}" ]; then
     mkdir "$R/etc/systemd/system-generators"
     for f in /lib/systemd/system-generators/*; do ln -s /dev/null "$R/etc/systemd/system-generators/${f##*/}"; done
   fi
