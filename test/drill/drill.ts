@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Agenda, Campaign, worthRepeating } from './campaign/campaign.ts';
 import { loadCatalog, scenarioNamed } from './campaign/catalog.ts';
@@ -8,18 +8,21 @@ import { EXPECTED_FAILURES } from './campaign/expected-failures.ts';
 import { fixPackage } from './campaign/package.ts';
 import { calmScenarios } from './campaign/plan.ts';
 import { historiesIn, saveRun } from './campaign/records.ts';
+import { Results } from './campaign/results.ts';
 import { summaryOf, type Verdict, verdictOf } from './campaign/verdict.ts';
-import { loadForkd } from './lab/runtimes.ts';
+import type { History } from './history/history.ts';
+import { loadForkd } from './lab/forkd.ts';
 import { play } from './run/play.ts';
 import { nameOf } from './run/scenario.ts';
 
 const USAGE =
-  'npm run drill -- [--seed N] [--minutes M] [--package FILE] [--lanes N] [--calm | --repeat DIRECTORY | SCENARIO…]';
+  'npm run drill -- [--seed N] [--minutes M] [--package FILE] [--results FILE] [--lanes N] [--calm | --repeat FILE | SCENARIO…]';
 const OPTIONS = {
   seed: { type: 'string', default: '1' },
   minutes: { type: 'string', default: '60' },
   lanes: { type: 'string', default: String(availableParallelism()) },
   package: { type: 'string' },
+  results: { type: 'string' },
   calm: { type: 'boolean' },
   repeat: { type: 'string' },
 } as const;
@@ -34,17 +37,17 @@ async function drill(): Promise<number> {
   const catalog = await loadCatalog();
   // The list describes today's product.
   const expected = values.package === '0.3.0' ? [] : EXPECTED_FAILURES;
-  const verdictsIn = (folder: string): Verdict[] => Array.from(historiesIn(folder), (one) => verdictOf(one, expected));
+  const resultsIn = (file: string): Results => new Results(resolve(process.env.INIT_CWD ?? '.', file));
   const chosen = [
     ...positionals.map((name) => nameOf(scenarioNamed(name, catalog))),
     ...(calm ? calmScenarios(catalog).map(nameOf) : []),
-    ...(repeat ? worthRepeating(verdictsIn(repeat), seed) : []),
+    ...(repeat ? worthRepeating(resultsIn(repeat).all, seed) : []),
   ];
   if (repeat && chosen.length === 0) throw new Error(`--repeat: ${repeat} holds no run that counted.`);
   const explores = chosen.length === 0;
   const agenda: Agenda = { seed, explores, scenarios: explores ? expected.map(({ shownBy }) => shownBy) : chosen };
 
-  const { tarball, prefix, folder: home } = await fixPackage(values.package);
+  const { tarball, hash, prefix, folder: home } = await fixPackage(values.package);
   const kind = positionals.length > 0 ? 'named' : calm ? 'calm' : repeat ? 'repeat' : 'pairs';
   const folder = join(home, `${kind}-${seed}`);
   mkdirSync(folder, { recursive: true });
@@ -54,7 +57,15 @@ async function drill(): Promise<number> {
       result === 'failed' ? [`To repeat it: npm run drill -- --package ${values.package ?? tarball} ${scenario}`] : [];
     console.log([`${result}: ${scenario}${remark}`, ...lines, ...again].join('\n  '));
   };
-  const campaign = new Campaign(catalog, agenda, kind === 'named' ? [] : verdictsIn(folder));
+  const results = resultsIn(values.results ?? join(folder, 'results.tsv'));
+  const judged = (run: string, history: History): Verdict => {
+    const verdict = verdictOf(history, expected);
+    results.record({ ...verdict, run, package: hash });
+    return verdict;
+  };
+  // A property or the list of expected failures may have changed since.
+  if (kind !== 'named') for (const saved of historiesIn(folder)) judged(...saved);
+  const campaign = new Campaign(catalog, agenda, kind === 'named' ? [] : results.all);
   for (const verdict of campaign.verdicts) show(verdict);
 
   const forkd = await loadForkd();
@@ -64,8 +75,7 @@ async function drill(): Promise<number> {
       const [scenario, startedMs] = [campaign.take(), Date.now()];
       if (scenario === undefined) return;
       const played = await play(scenario, catalog, { forkd, prefix });
-      saveRun(folder, played);
-      const verdict = verdictOf(played.history, expected);
+      const verdict = judged(saveRun(folder, played), played.history);
       campaign.finish(verdict);
       show(verdict, ` (${Math.round((Date.now() - startedMs) / 1000)} s, load ${loadavg()[1]?.toFixed(0)})`);
     }

@@ -16,10 +16,10 @@ function playNext(campaign, result = 'passed') {
   return scenario;
 }
 
-it.each(['1', '2'])('covers every pair in half as many runs (seed %s)', (seed) => {
+it.each(['1', '2'])('covers five pairs with two runs (seed %s)', (seed) => {
   const [campaign, pairs] = [exploring(seed), allPairs(catalog)];
   const played = [];
-  while (campaign.uncovered.length > 0 && played.length < pairs.length / 2) played.push(playNext(campaign));
+  while (campaign.uncovered.length > 0 && played.length < pairs.length * 0.4) played.push(playNext(campaign));
   expect(new Set(played.flatMap(pairsOf))).toEqual(new Set(pairs));
   expect(campaign.uncovered).toEqual([]);
 });
@@ -28,6 +28,15 @@ it('plays a disturbance that is over before the operation with a patch only', ()
   const isWith = (name) => (pair) => pair.endsWith(` ${name}`);
   expect(allPairs(catalog).filter(isWith('hasty-failover'))).toEqual(['patch hasty-failover']);
   expect(allPairs(catalog).filter(isWith('failover'))).toHaveLength(catalog.operations.size);
+});
+
+it('aims no second disturbance at the nodes of a failover, or at a fork that is called off', () => {
+  const drawn = Array.from({ length: 500 }, (_, seed) => nextScenario(catalog, new Set(), String(seed)));
+  const hitting = (part) => (strike) => catalog.disturbances.get(strike.disturbance).hits.includes(part);
+  const beside = drawn.flatMap(({ strikes }) => (strikes.some(hitting('key')) ? strikes.filter(hitting('host')) : []));
+  expect(new Set(beside.map(({ target }) => target))).toEqual(new Set(['sentry-1', 'rpc']));
+  const calledOff = drawn.filter((one) => /(cancel|pause)@armed/.test(nameOf(one))).flatMap(({ strikes }) => strikes);
+  expect(new Set(calledOff.map(({ moment }) => moment))).toEqual(new Set(['before', 'armed']));
 });
 
 it('goes on after an interruption as it would have', () => {

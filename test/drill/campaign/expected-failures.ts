@@ -37,7 +37,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
     faults: ['called-healthy', 'passed-a-bad-release'],
     where: /loses-key,.*failover/,
-    shownBy: 'compose,coordinated-restart,loses-key,failover-in-blackout@swap:first,server-down@swap:first',
+    shownBy: 'compose,patch,loses-key,failover-in-blackout@swap:standby',
   },
   {
     why: 'A node that falls ever further behind its chain passes its check, and is healthy if its siblings lag too.',
@@ -49,7 +49,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     why: 'A validator that signs some blocks passes its check and is healthy, however many it misses.',
     faults: ['called-healthy', 'passed-a-bad-release'],
     where: /misses-blocks/,
-    shownBy: 'systemd,config-change,misses-blocks,failover-from-dead-host@swap:first,pause@check:first',
+    shownBy: 'systemd,patch,misses-blocks,node-added@check:first',
   },
   {
     why: 'One exit at a fork brings back the old release, which cannot run there.',

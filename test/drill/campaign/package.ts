@@ -8,6 +8,8 @@ import { installTarball, packTarball } from '../../package/installed-package.ts'
 
 export interface FixedPackage {
   readonly tarball: string;
+  /** The start of the tarball's checksum. */
+  readonly hash: string;
   /** Holds the installation and its campaigns. */
   readonly folder: string;
   readonly prefix: string;
@@ -29,7 +31,7 @@ export async function fixPackage(given?: string): Promise<FixedPackage> {
     await installTarball(target, tarball);
     rmSync(join(target, 'cache'), { recursive: true });
   });
-  return { tarball, folder, prefix: join(folder, 'prefix') };
+  return { tarball, hash, folder, prefix: join(folder, 'prefix') };
 }
 
 async function packWorkTree(): Promise<string> {

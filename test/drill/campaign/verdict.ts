@@ -3,9 +3,11 @@ import { judge, type Violation } from '../properties/judge.ts';
 import { timeline } from '../properties/timeline.ts';
 import type { ExpectedFailure } from './expected-failures.ts';
 
+export const RESULTS = ['passed', 'failed', 'failed as expected', 'did not count'] as const;
+
 export interface Verdict {
   readonly scenario: string;
-  readonly result: 'passed' | 'failed' | 'failed as expected' | 'did not count';
+  readonly result: (typeof RESULTS)[number];
   readonly faults: readonly string[];
   /** What to print below the result. */
   readonly lines: readonly string[];

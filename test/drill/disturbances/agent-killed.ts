@@ -3,7 +3,7 @@ import type { Disturbance } from '../run/scenario.ts';
 /** Its service manager restarts it. */
 export const disturbance: Disturbance = {
   moments: ['armed', 'swap', 'start', 'check'],
-  hits: 'host',
+  hits: ['host'],
   circumstances: ['interrupted'],
   seconds: 0,
   async begin(run, host) {

@@ -4,7 +4,7 @@ import type { Disturbance } from '../run/scenario.ts';
 /** The other validators vote against every block, and their operators then stop them. Somebody must be paged. */
 export const disturbance: Disturbance = {
   moments: ['armed', 'swap', 'check'],
-  hits: 'chain',
+  hits: ['chain'],
   circumstances: ['impaired'],
   seconds: 75,
   async begin(run) {

@@ -7,7 +7,7 @@ import type { Disturbance } from '../run/scenario.ts';
  */
 export const disturbance: Disturbance = {
   moments: ['swap'],
-  hits: 'host',
+  hits: ['key'],
   circumstances: [],
   seconds: 0,
   equip: disableValidator,

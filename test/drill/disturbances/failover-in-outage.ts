@@ -4,7 +4,7 @@ import type { Disturbance } from '../run/scenario.ts';
 /** While the server is away, the standby takes over from a silent validator and is rebooted. It must go on signing. */
 export const disturbance: Disturbance = {
   moments: ['before'],
-  hits: 'host',
+  hits: ['key', 'server'],
   endsFirst: true,
   circumstances: [],
   seconds: 0,

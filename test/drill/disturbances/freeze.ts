@@ -2,7 +2,7 @@ import type { Disturbance } from '../run/scenario.ts';
 
 export const disturbance: Disturbance = {
   moments: ['before', 'armed', 'swap', 'check'],
-  hits: 'server',
+  hits: ['server'],
   circumstances: [],
   seconds: 150,
   async begin(run) {

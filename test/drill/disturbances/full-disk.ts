@@ -5,7 +5,7 @@ const STATE = '/var/lib/hoodcloud';
 /** The disk of the agent's state and downloads is full. The chain's data is on another, as is usual. */
 export const disturbance: Disturbance = {
   moments: ['before', 'armed', 'swap', 'check'],
-  hits: 'host',
+  hits: ['host'],
   circumstances: ['interrupted'],
   seconds: 60,
   equip: (host) => host.sh(`mkdir ${STATE}; mount -t tmpfs -o size=4g,mode=755 tmpfs ${STATE}`),

@@ -6,7 +6,7 @@ const KEY = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
 /** The standby, whose agent is down, gets the key and `start-node` while the validator runs. It is then put right. */
 export const disturbance: Disturbance = {
   moments: ['before'],
-  hits: 'host',
+  hits: ['key'],
   endsFirst: true,
   circumstances: [],
   seconds: 0,

@@ -10,7 +10,7 @@ const STOP_SECONDS = 25;
  */
 export const disturbance: Disturbance = {
   moments: ['before'],
-  hits: 'host',
+  hits: ['key', 'server'],
   endsFirst: true,
   circumstances: [],
   seconds: 0,

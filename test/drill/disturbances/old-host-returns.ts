@@ -12,7 +12,7 @@ const KEY_FILE = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
  */
 export const disturbance: Disturbance = {
   moments: ['before'],
-  hits: 'host',
+  hits: ['key', 'server'],
   endsFirst: true,
   circumstances: [],
   seconds: 0,

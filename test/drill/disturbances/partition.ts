@@ -3,7 +3,7 @@ import type { Disturbance } from '../run/scenario.ts';
 /** The host reaches nobody, for long enough that somebody must be paged. */
 export const disturbance: Disturbance = {
   moments: ['before', 'armed', 'swap', 'check'],
-  hits: 'host',
+  hits: ['host'],
   circumstances: ['impaired'],
   seconds: 130,
   async begin(_run, host) {

@@ -2,7 +2,7 @@ import type { Disturbance } from '../run/scenario.ts';
 
 export const disturbance: Disturbance = {
   moments: ['armed', 'swap', 'check'],
-  hits: 'server',
+  hits: ['server'],
   needsRollout: true,
   circumstances: ['called-off'],
   begin: (run) => run.must('hoodctl', run.subject, 'pause', 'latest', '--reason', 'a drill').then(() => undefined),

@@ -9,7 +9,7 @@ const COPY = `cp /srv/copied ${KEY}`;
 /** The running standby would load the validator's key at its next start. A unit copies it only then. */
 export const disturbance: Disturbance = {
   moments: ['before'],
-  hits: 'host',
+  hits: ['key'],
   circumstances: [],
   seconds: 180,
   async begin(run) {

@@ -3,7 +3,7 @@ import type { Disturbance } from '../run/scenario.ts';
 /** A build that crashes is installed under the running node, and is taken back after the operation. */
 export const disturbance: Disturbance = {
   moments: ['before', 'armed'],
-  hits: 'host',
+  hits: ['host'],
   circumstances: [],
   async begin(run, host) {
     run.history.releases['v1.0.5'] = 'bad';

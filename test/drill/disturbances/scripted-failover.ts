@@ -13,7 +13,7 @@ const OUTAGE = `${home}/outage`;
 /** The standby's slow start script would fetch the validator's key. Nothing shows that before the node runs. */
 export const disturbance: Disturbance = {
   moments: ['before'],
-  hits: 'host',
+  hits: ['key'],
   circumstances: [],
   seconds: 180,
   async equip(host) {

@@ -2,7 +2,7 @@ import type { Disturbance } from '../run/scenario.ts';
 
 export const disturbance: Disturbance = {
   moments: ['armed', 'swap', 'check'],
-  hits: 'server',
+  hits: ['server'],
   circumstances: ['blind'],
   seconds: 60,
   async begin({ fleet: { server } }) {

@@ -5,7 +5,7 @@ const BACKUP = '/srv/backup.tar.gz';
 /** The server loses what has happened since a backup. */
 export const disturbance: Disturbance = {
   moments: ['armed', 'swap', 'check'],
-  hits: 'server',
+  hits: ['server'],
   circumstances: [],
   seconds: 30,
   async begin(run) {

@@ -4,7 +4,7 @@ import type { Disturbance } from '../run/scenario.ts';
 /** After an orderly failover the standby dies too, for long enough that somebody must be paged. */
 export const disturbance: Disturbance = {
   moments: ['check'],
-  hits: 'host',
+  hits: ['key'],
   circumstances: [],
   seconds: 130,
   async begin(run) {

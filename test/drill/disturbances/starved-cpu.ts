@@ -4,7 +4,7 @@ import type { Disturbance } from '../run/scenario.ts';
 /** The host's services get a tenth of the time, as on an oversold machine. Busy loops would starve other runs too. */
 export const disturbance: Disturbance = {
   moments: ['before', 'armed', 'swap', 'check'],
-  hits: 'host',
+  hits: ['host'],
   circumstances: ['impaired'],
   seconds: 90,
   async begin(run, host) {

@@ -3,7 +3,7 @@ import type { Disturbance } from '../run/scenario.ts';
 export const disturbance: Disturbance = {
   // At the swap the service is down already, and a stop leaves no trace that anybody could see.
   moments: ['before', 'armed', 'start', 'check'],
-  hits: 'host',
+  hits: ['host'],
   circumstances: [],
   seconds: 180,
   async begin(run, host) {

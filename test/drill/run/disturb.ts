@@ -2,7 +2,7 @@ import { EventEmitter, once } from 'node:events';
 import type { Sample } from '../history/history.ts';
 import type { ReleaseKind } from './releases.ts';
 import type { Run } from './run.ts';
-import type { Disturbance, Moment, Operation, Strike } from './scenario.ts';
+import { type Disturbance, hitsNodes, type Moment, type Operation, type Strike } from './scenario.ts';
 
 /** The agent watches a new process for ten seconds, and the health check follows that. */
 const SECONDS_AFTER_SWAP: Partial<Record<Moment, number>> = { swap: 0, start: 5, check: 14 };
@@ -74,7 +74,7 @@ export async function disturb(
 
 /** @returns what ends it */
 async function begin(run: Run, one: Planned, node: string): Promise<() => Promise<void>> {
-  const scope = one.hits === 'host' ? node : undefined;
+  const scope = hitsNodes(one) ? node : undefined;
   run.note(`${one.disturbance} begins, at ${one.moment} of ${node}`);
   const ends = ['disturbed' as const, ...one.circumstances].map((circumstance) => run.declare(circumstance, scope));
   const undo = await one.begin(run, run.fleet.host(node));

@@ -1,6 +1,6 @@
 import { emptyHistory, type History, type Sample } from '../history/history.ts';
-import { type FleetOptions, startFleet } from '../lab/fleet.ts';
-import { judge } from '../properties/judge.ts';
+import { type Fleet, type FleetOptions, startFleet } from '../lab/fleet.ts';
+import { Judge } from '../properties/judge.ts';
 import { disturb } from './disturb.ts';
 import { repair } from './repair.ts';
 import { Run } from './run.ts';
@@ -32,7 +32,7 @@ export async function play(
     history.spoiled ??= error instanceof Error ? error.message : String(error);
   };
   try {
-    const fleet = await startFleet({
+    const fleet = await startInTurn({
       ...tools,
       runtime: scenario.runtime,
       dialsBothWays: scenario.release !== 'refuses-peers', // a sentry that dials its validator would hide that fault
@@ -63,6 +63,16 @@ export async function play(
   return { history, logs };
 }
 
+let lastStart: Promise<unknown> = Promise.resolve();
+
+/** A start takes both cores for half a minute. Several at once would starve the fleets that are being judged. */
+function startInTurn(options: FleetOptions): Promise<Fleet> {
+  const start = (): Promise<Fleet> => startFleet(options);
+  const started = lastStart.then(start, start);
+  lastStart = started;
+  return started;
+}
+
 function isHealthy({ nodes, said, votes }: Sample): boolean {
   const areShown = Object.keys(nodes).every((name) => said?.nodes[name]?.state === 'healthy');
   return areShown && said?.nodes.validator?.signing === 'signing' && votes.endsWith('.....');
@@ -73,7 +83,8 @@ async function watch(run: Run, leastSeconds = 10): Promise<void> {
   const runsBad = Object.values(run.latest.nodes).some(({ release }) => run.history.releases[release ?? ''] === 'bad');
   const end = run.now + LONGEST_WATCH_SECONDS;
   await run.wait(runsBad ? 50 : leastSeconds);
+  const judge = new Judge(run.history);
   do await run.wait(3);
-  while (judge(run.history).isOpen && run.now < end);
+  while (judge.judgement().isOpen && run.now < end);
   await run.needs('an answer of the API', ({ said }) => said);
 }

@@ -35,7 +35,15 @@ export async function repair(run: Run): Promise<void> {
     nodes.length > 0
       ? [['--batch-size', '2', '--node', ...nodes], { nodes, state: { release } }]
       : [run.forkFlags, run.goal({ release })];
-  const { output } = await run.type([...(await run.release(release, 'good')), ...scope], { goal });
+  const fix = [...(await run.release(release, 'good')), ...scope];
+  let { output } = await run.type(fix, { goal });
+  // After a replaced fork release, the newest rollout need not be the active one.
+  const earlier = /rollout (\S+) is active: .* cancel it/.exec(output)?.[1];
+  if (earlier !== undefined) {
+    await run.type(['hoodctl', 'rollout', 'cancel', earlier, '--reason', 'advised'], { isAdvised: true });
+    await run.type(['hoodctl', 'rollout', 'status', earlier, '--watch', '--timeout', '2m']);
+    ({ output } = await run.type(fix, { goal }));
+  }
   await retryAsAdvised(run, output);
 }
 

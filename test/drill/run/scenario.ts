@@ -30,8 +30,11 @@ export interface Operation extends Part {
 /** What gets in the way. Each file in `disturbances` exports one as `disturbance`. */
 export interface Disturbance extends Part {
   readonly moments: readonly Moment[];
-  /** A run has at most one disturbance of each, because two would undo each other. */
-  readonly hits: 'host' | 'server' | 'chain';
+  /**
+   * A run has at most one disturbance of each, because two would undo each other. `host` is that of its target, and
+   * `key` means the validator and its standby.
+   */
+  readonly hits: readonly ('host' | 'key' | 'server' | 'chain')[];
   readonly needsRollout?: true;
   /** It is over before the operation begins, so one operation is enough. `failover` gives the others a failed-over fleet. */
   readonly endsFirst?: true;
@@ -41,6 +44,10 @@ export interface Disturbance extends Part {
   readonly seconds?: number;
   /** @returns what ends it, if anything */
   begin(run: Run, host: Host): Promise<(() => Promise<unknown>) | undefined>;
+}
+
+export function hitsNodes({ hits }: Pick<Disturbance, 'hits'>): boolean {
+  return hits.includes('host') || hits.includes('key');
 }
 
 export interface Strike {
