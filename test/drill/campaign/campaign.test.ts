@@ -52,6 +52,12 @@ it('tries a scenario that does not count three times, and then reports it as lef
   expect([campaign.take(), campaign.uncovered]).toEqual([undefined, scenarios]);
 });
 
+it('leaves the pair of a release open that has not reached its node', () => {
+  const scenario = 'systemd,patch,loses-key,cancel@check:first';
+  const { uncovered } = exploring('1', [{ scenario, result: 'passed', missedRelease: true }]);
+  expect(allPairs(catalog).filter((pair) => !uncovered.includes(pair))).toEqual(['patch cancel']);
+});
+
 it('repeats what failed and a fifth of the rest', () => {
   const passed = Array.from({ length: 10 }, (_, index) => ({ scenario: `${index}`, result: 'passed', faults: [] }));
   const again = worthRepeating([...passed, { scenario: 'bad', result: 'failed', faults: ['no-page'] }], '1');

@@ -47,19 +47,21 @@ export class Campaign {
 
   /** The scenarios and pairs of the agenda that no run has counted for. */
   get uncovered(): string[] {
-    const covered = this.#counted.flatMap((name) => [name, ...this.#pairsOf(name)]);
+    const covered = this.#covered;
     const { scenarios, explores } = this.#agenda;
     return [...scenarios, ...(explores ? allPairs(this.#catalog) : [])].filter((one) => !covered.includes(one));
   }
 
-  get #counted(): string[] {
-    return this.verdicts.filter(({ result }) => result !== 'did not count').map(({ scenario }) => scenario);
+  get #covered(): string[] {
+    return this.verdicts
+      .filter(({ result }) => result !== 'did not count')
+      .flatMap(({ scenario, missedRelease }) => [scenario, ...this.#pairsOf(scenario).slice(missedRelease ? 1 : 0)]);
   }
 
   readonly #pairsOf = (name: string): string[] => pairsOf(scenarioNamed(name, this.#catalog));
 
   #due(wanted: readonly string[], coveredBy: (scenario: string) => string[]): string[] {
-    const covered = new Set([...this.#counted, ...this.#playing].flatMap(coveredBy));
+    const covered = new Set([...this.#covered, ...this.#playing.flatMap(coveredBy)]);
     const tried = this.verdicts.flatMap(({ scenario }) => coveredBy(scenario));
     return wanted.filter((one) => !covered.has(one) && tried.filter((each) => each === one).length < MOST_TRIES);
   }

@@ -47,7 +47,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     why: 'A validator that signs some blocks passes its check and is healthy, however many it misses.',
-    faults: ['called-healthy', 'passed-a-bad-release'],
+    faults: ['called-healthy', 'passed-a-bad-release', 'no-page'],
     where: /misses-blocks/,
     shownBy: 'systemd,patch,misses-blocks,node-added@check:first',
   },
@@ -55,13 +55,13 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     why: 'One exit at a fork brings back the old release, which cannot run there.',
     faults: ['ready-but-not-crossed', 'false-completion'],
     where: /fork.*,crashes-once/,
-    shownBy: 'compose,replaced-fork-release,crashes-once,scripted-failover@before:sentry-1,chain-halt@swap:first',
+    shownBy: 'compose,governance-fork,crashes-once',
   },
   {
     why: 'The incident for a failed undo stays open after a later release has repaired the node.',
     faults: ['incident-stays-open'],
     where: /fork.*,(crashes-(at-)?once|old-build)/,
-    shownBy: 'compose,replaced-fork-release,crashes-once,scripted-failover@before:sentry-1,chain-halt@swap:first',
+    shownBy: 'compose,governance-fork,crashes-once',
   },
   {
     why: 'The incident for a stalled check stays open after a later release has repaired the node.',

@@ -21,6 +21,7 @@ export function allPairs({ operations, disturbances }: Catalog): string[] {
   });
 }
 
+/** That of the release comes first. */
 export function pairsOf({ operation, release, strikes }: Scenario): string[] {
   return [release, ...strikes.map(({ disturbance }) => disturbance)].map((other) => `${operation} ${other}`);
 }

@@ -8,7 +8,15 @@ import { RESULTS } from './verdict.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'drill-results-'));
 const file = join(folder, 'results.tsv');
-const RUN = { run: '1', package: 'abc', result: 'passed', scenario: 'systemd,patch,good', faults: [], lines: [] };
+const RUN = {
+  run: '1',
+  package: 'abc',
+  result: 'passed',
+  scenario: 'systemd,patch,good',
+  missedRelease: false,
+  faults: [],
+  lines: [],
+};
 
 beforeEach(() => rmSync(file, { force: true }));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -18,6 +26,7 @@ it('reads back the last verdict of each run', () => {
     fc.record({
       run: fc.constantFrom('1', '2', '3'),
       result: fc.constantFrom(...RESULTS),
+      missedRelease: fc.boolean(),
       faults: fc.subarray(['no-page', 'cut-off']),
     }),
   );
@@ -37,6 +46,6 @@ it('reads a file that a spreadsheet has saved on Windows', () => {
 });
 
 it('names a line that is no result', () => {
-  writeFileSync(file, '\n1\tabc\tfine\tsystemd,patch,good\n');
-  expect(() => new Results(file)).toThrow(`${file}, line 2: expected run, package, result, scenario, faults`);
+  writeFileSync(file, '\n1\tabc\tfine\tsystemd,patch,good\tmet\n');
+  expect(() => new Results(file)).toThrow(`${file}, line 2: expected run, package, result, scenario, release, faults`);
 });

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { RESULTS, type Verdict } from './verdict.ts';
 
-const COLUMNS = ['run', 'package', 'result', 'scenario', 'faults'];
+const COLUMNS = ['run', 'package', 'result', 'scenario', 'release', 'faults'];
 
 export interface Result extends Verdict {
   readonly run: string;
@@ -20,11 +20,12 @@ export class Results {
     const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
     for (const [index, line] of lines.map((one) => one.trim()).entries()) {
       if (line === '' || line === COLUMNS.join('\t')) continue;
-      const [run, checksum, word, scenario, faults] = line.split('\t');
+      const [run, checksum, word, scenario, release, faults] = line.split('\t');
       const result = RESULTS.find((one) => one === word);
-      if (!run || !checksum || !result || !scenario)
+      if (!run || !checksum || !result || !scenario || (release !== 'met' && release !== 'missed'))
         throw new Error(`${file}, line ${index + 1}: expected ${COLUMNS.join(', ')}, separated by tabs.`);
-      this.#byRun.set(run, { run, package: checksum, result, scenario, faults: faults?.split(',') ?? [], lines: [] });
+      const verdict = { result, scenario, missedRelease: release === 'missed', faults: faults?.split(',') ?? [] };
+      this.#byRun.set(run, { ...verdict, run, package: checksum, lines: [] });
     }
   }
 
@@ -35,7 +36,14 @@ export class Results {
   /** It replaces an earlier verdict of the same run. */
   record(result: Result): void {
     this.#byRun.set(result.run, result);
-    const rows = this.all.map((one) => [one.run, one.package, one.result, one.scenario, one.faults.join()]);
+    const rows = this.all.map((one) => [
+      one.run,
+      one.package,
+      one.result,
+      one.scenario,
+      one.missedRelease ? 'missed' : 'met',
+      one.faults.join(),
+    ]);
     writeFileSync(`${this.#file}.new`, [COLUMNS, ...rows].map((row) => `${row.join('\t').trim()}\n`).join(''));
     renameSync(`${this.#file}.new`, this.#file);
   }

@@ -2,6 +2,7 @@ import type { History } from '../history/history.ts';
 import { judge, type Violation } from '../properties/judge.ts';
 import { timeline } from '../properties/timeline.ts';
 import type { ExpectedFailure } from './expected-failures.ts';
+import { wasReleaseMet } from './release-met.ts';
 
 export const RESULTS = ['passed', 'failed', 'failed as expected', 'did not count'] as const;
 
@@ -9,17 +10,20 @@ export interface Verdict {
   readonly scenario: string;
   readonly result: (typeof RESULTS)[number];
   readonly faults: readonly string[];
+  /** The run covers its disturbances, but not its release. */
+  readonly missedRelease: boolean;
   /** What to print below the result. */
   readonly lines: readonly string[];
 }
 
 export function verdictOf(history: History, expected: readonly ExpectedFailure[]): Verdict {
   const { scenario } = history;
+  const missedRelease = !wasReleaseMet(history);
   const { violations, spoiled } = judge(history);
   const faults = [...new Set(violations.map(({ fault }) => fault))];
   if (spoiled !== undefined) {
     const seen = faults.length > 0 ? [`Seen all the same: ${faults.join(', ')}.`] : [];
-    return { scenario, result: 'did not count', faults: [], lines: [spoiled, ...seen] };
+    return { scenario, missedRelease, result: 'did not count', faults: [], lines: [spoiled, ...seen] };
   }
   const isExpected = (fault: string): boolean =>
     expected.some((one) => one.faults.includes(fault) && one.where.test(scenario));
@@ -28,6 +32,8 @@ export function verdictOf(history: History, expected: readonly ExpectedFailure[]
     .flatMap(({ why, ...one }) =>
       one.faults.filter((fault) => !faults.includes(fault)).map((fault) => ({ fault, why })),
     );
+  if (missedRelease && gone.length > 0 && faults.every(isExpected))
+    return { scenario, missedRelease, result: 'did not count', faults: [], lines: ['the release missed its node'] };
   const lines = [
     ...faults
       .filter((fault) => !isExpected(fault))
@@ -41,6 +47,7 @@ export function verdictOf(history: History, expected: readonly ExpectedFailure[]
   ];
   return {
     scenario,
+    missedRelease,
     faults,
     lines,
     result: lines.length > 0 ? 'failed' : faults.length > 0 ? 'failed as expected' : 'passed',

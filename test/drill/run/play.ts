@@ -7,6 +7,7 @@ import { Run } from './run.ts';
 import { type Catalog, type Disturbance, nameOf, type Operation, type Scenario } from './scenario.ts';
 
 const LONGEST_WATCH_SECONDS = 240;
+const SHOWS_ITSELF_SECONDS = 65;
 
 export interface Played {
   readonly history: History;
@@ -80,11 +81,21 @@ function isHealthy({ nodes, said, votes }: Sample): boolean {
 
 /** Goes on observing until every finding has ended or become a violation. A bad release gets time to show itself. */
 async function watch(run: Run, leastSeconds = 10): Promise<void> {
-  const runsBad = Object.values(run.latest.nodes).some(({ release }) => run.history.releases[release ?? ''] === 'bad');
   const end = run.now + LONGEST_WATCH_SECONDS;
-  await run.wait(runsBad ? 50 : leastSeconds);
+  await run.wait(Math.max(leastSeconds, ...badSince(run).map((at) => at + SHOWS_ITSELF_SECONDS - run.now)));
   const judge = new Judge(run.history);
   do await run.wait(3);
   while (judge.judgement().isOpen && run.now < end);
   await run.needs('an answer of the API', ({ said }) => said);
+}
+
+/** For each node that runs a bad release, when it first did so with its present key. */
+function badSince({ history, latest }: Run): number[] {
+  return Object.entries(latest.nodes)
+    .filter(([, { release }]) => history.releases[release ?? ''] === 'bad')
+    .flatMap(
+      ([name, { release, keyFile }]) =>
+        history.samples.find(({ nodes }) => nodes[name]?.release === release && nodes[name]?.keyFile === keyFile)?.at ??
+        [],
+    );
 }

@@ -9,6 +9,7 @@ import { RELEASES, type ReleaseKind } from './releases.ts';
 
 const LOOK_MS = 500;
 const LISTEN_MS = 3_000;
+const PAUSED_SECONDS = 30;
 /** The one setting that is not the default. */
 export const HEALTH_WAIT = ['--health-wait', '10s'];
 
@@ -95,13 +96,12 @@ export class Run {
   ): Promise<{ exitCode: number; output: string }> {
     const text = words.join(' ').replace(/ --(release-url|checksum|image) \S+/g, '');
     this.note(text);
-    const { code, stdout } = await host.exec(
-      'sh',
-      '-lc',
-      `exec timeout ${this.patienceSeconds} "$@" 2>&1`,
-      'sh',
-      ...words,
-    );
+    const pidFile = `/run/command-${this.history.deeds.length}.pid`;
+    const script = `echo $$ >${pidFile}; exec timeout --foreground ${this.patienceSeconds} "$@" 2>&1`;
+    const running = host.exec('sh', '-lc', script, 'sh', ...words);
+    if (words[0] === 'hoodctl' && (await this.#waitsInVain(running)))
+      await host.exec('pkill', '-INT', '--pidfile', pidFile);
+    const { code, stdout } = await running;
     const result = { exitCode: code, output: stdout };
     this.history.deeds.push({ at: this.now, text, ...result, ...claims });
     // Otherwise the release would never be installed, and the hosts' own guards never be tried.
@@ -127,6 +127,16 @@ export class Run {
     this.history.releases[version] = RELEASES[kind];
     const notes = migrates ? ['--migration', 'breaking', '--recovery-plan', 'resync', '--acknowledge-state-risk'] : [];
     return ['hoodctl', 'upgrade', CHAIN, version, '--component', 'forkd', ...source, ...notes, ...HEALTH_WAIT, '--yes'];
+  }
+
+  /** A watch waits out a stalled check, but its operator knows when the release is at fault. */
+  async #waitsInVain(command: Promise<unknown>): Promise<boolean> {
+    for (let since = this.now; this.now < since + PAUSED_SECONDS; ) {
+      if (await Promise.race([command.then(() => true), sleep(1_000, false)])) return false;
+      const rollout = this.latest.said?.rollout;
+      if (rollout?.status !== 'paused' || this.history.releases[rollout.version] !== 'bad') since = this.now;
+    }
+    return true;
   }
 
   async #repeat(pauseMs: number, step: () => Promise<void>): Promise<void> {
