@@ -107,6 +107,12 @@ describe.each([
     expect(lostKey()).toBeUndefined();
   });
 
+  it('still counts as without it after a look that gets no answer, as before a stop', async () => {
+    const { follow, lostKey } = await afterRelease();
+    await follow();
+    expect(lostKey()).toBe(STAKED);
+  });
+
   it('has no claim to it once its operator has given it another', async () => {
     const { give, follow, lostKey } = await afterRelease();
     await give(addressOf('new'));

@@ -50,11 +50,14 @@ export class RivalKeys {
     const listed = own === undefined ? null : await this.#validators().catch(() => null);
     if (performance.now() < this.#doubtsUntilMs) return;
     const known = this.record.read();
+    const before = known?.before?.inFile === live.address ? known.before : undefined;
+    // A release may ignore its key file, so only an answer shows that the lost key is back.
+    const presumed = before !== undefined && this.lostKey() !== undefined ? null : live.address;
     await this.record.write({
       validators: listed?.sort() ?? known?.validators ?? [],
-      own: own ?? live.address ?? known?.own ?? '',
+      own: own ?? presumed ?? known?.own ?? '',
       isRemote: live.address === null,
-      before: known?.before?.inFile === live.address ? known.before : undefined,
+      before,
     });
     if (own !== undefined && listed !== null) this.#asked = { mainPid, own, atMs: Date.now() };
   }
