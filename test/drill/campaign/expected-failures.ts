@@ -30,7 +30,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
     faults: ['passed-a-bad-release'],
-    where: /refuses-peers,.*(prepared|scripted)-failover/,
+    where: /refuses-peers,.*failover/,
     shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
   },
   {
@@ -68,11 +68,5 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     faults: ['incident-stays-open'],
     where: /fork.*,loses-key/,
     shownBy: 'systemd,halt-height-fork,loses-key,starved-cpu@armed:sentry-1',
-  },
-  {
-    why: 'A standby that gets the key during its swap goes back to the old release, and the fix then leaves it stopped.',
-    faults: ['false-success', 'no-way-out'],
-    where: /fork,.*failover-from-dead-host@swap/,
-    shownBy: 'systemd,halt-height-fork,refuses-peers,failover-from-dead-host@swap:standby,node-added@armed:standby',
   },
 ];

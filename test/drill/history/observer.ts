@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rpc, status } from '@hoodcloud/testkit/chains/cometbft-rpc';
 import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
@@ -78,7 +78,9 @@ function describeKey(text: string): string {
 /** The host's own /proc also lists the processes of its containers. */
 function processesOn(host: Host): { path: string; command: string }[] {
   const proc = orNull(() => `/proc/${Number(readFileSync(join(host.root, '../init.pid'), 'utf8'))}/root/proc`);
-  const pids = proc === null ? [] : (orNull(() => readdirSync(proc)) ?? []).filter((name) => /^\d+$/.test(name));
+  // Early in its boot, a host still has the machine's, which lists the nodes of all hosts.
+  if (proc === null || !orNull(() => statSync(proc).dev !== statSync('/proc').dev)) return [];
+  const pids = (orNull(() => readdirSync(proc)) ?? []).filter((name) => /^\d+$/.test(name));
   return pids.map((pid) => ({
     path: `${proc}/${pid}`,
     command: orNull(() => readFileSync(`${proc}/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')) ?? '',
