@@ -51,7 +51,7 @@ export async function startService(service: ManagedService, request: StartReques
     const regained = isAutomatic ? await awaitRules(service, request) : undefined;
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request, regained));
   } catch (error) {
-    if (request.purpose === 'undo' && describeError(error).code === 'key_replaced') return 'left_down';
+    if (cannotBeUndone(request.purpose) && describeError(error).code === 'key_replaced') return 'left_down';
     const hasEnded = isAutomatic && (isGone(error) || describeError(error).code === 'start_failed');
     if (!hasEnded || !(await wasStoppedByHand(service).catch(isGone))) throw error;
     await service.set('stopped');
@@ -59,6 +59,11 @@ export async function startService(service: ManagedService, request: StartReques
   } finally {
     await endKeyCheck(service);
   }
+}
+
+/** After a fork, an undo would leave a standby that is about to take over with a release that cannot run. */
+function cannotBeUndone(purpose: Purpose): boolean {
+  return purpose === 'undo' || purpose === 'fork';
 }
 
 /** That is no fault of the release, unless it had crashed first. */
@@ -129,7 +134,7 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
   const restoresConfigs = purpose === 'undo' || purpose === 'rollback';
   if (!(await service.hasNewKey(restoresConfigs)) || (await parts.runtime.status()).state === 'running') return true;
   // The attempt's own configs may name that key, and its undo then brings the node back.
-  if (purpose !== 'undo') {
+  if (!cannotBeUndone(purpose)) {
     const why = whyDown({ state: 'key_replaced' });
     throw new AgentError('key_replaced', `${parts.runtime.serviceName()} was not started, because ${why}`);
   }

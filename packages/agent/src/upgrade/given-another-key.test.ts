@@ -46,6 +46,21 @@ describe('a node that was given another key after its start', () => {
     expect(agent.starts()).toBe(0);
   });
 
+  it('keeps the release of its fork if the key arrives in the swap, because the old one cannot run', async () => {
+    const { agent, host, copyKey } = await standby();
+    expect(await agent.send(UPGRADE, AT_FORK, at('before:start_node', copyKey))).toMatchObject(STAYED_DOWN);
+    expect([agent.starts(), host.installed]).toEqual([0, agent.target]);
+  });
+
+  it('keeps it too if its start brings the key', async () => {
+    const { agent, host } = await standby();
+    const node = spawn('sleep', ['60']);
+    const exited = once(node, 'exit');
+    agent.keys.startCheck = () => async () => (agent.starts() > 0 ? { pid: node.pid, key: 'AA' } : 'unknown');
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject(STAYED_DOWN);
+    expect([host.installed, await exited]).toEqual([agent.target, [null, 'SIGTERM']]);
+  });
+
   it('is stopped at once and left down if its start brings the key', async () => {
     const { agent } = await standby();
     const node = spawn('sleep', ['60']);
