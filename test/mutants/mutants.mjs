@@ -345,6 +345,14 @@ export const MUTANTS = [
     test: `${AGENT}/upgrade/interrupted-validator.test.ts`,
   },
   {
+    name: 'crashing-standby-not-seen',
+    guarantee: 'A standby that was started with the key has taken it over, even if it crashes before it answers.',
+    file: `${AGENT}/connection/component-report.ts`,
+    find: 'await withUnnamedKeys(component, signing).catch(() => signing)',
+    replace: 'signing',
+    test: `${AGENT}/connection/unnamed-keys.test.ts`,
+  },
+  {
     name: 'silent-standby-not-awaited',
     guarantee: 'A key is not confirmed while a node that may have been given it is silent.',
     file: `${CONTROL_PLANE}/nodes/start-requests.ts`,

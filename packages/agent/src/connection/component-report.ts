@@ -8,19 +8,18 @@ import {
   RuntimeType,
 } from '@hoodcloud/contracts/wire/agent-v1';
 import type { ConsensusRound } from '@hoodcloud/domain/fork/consensus-round';
-import type { RunIntent } from '@hoodcloud/domain/guards/run-intent';
 import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { heightOf } from '@hoodcloud/domain/health/series-selector';
 import type { Checkpoints } from '../checkpoint/checkpoints.ts';
 import { describeError } from '../errors/agent-error.ts';
 import { residentBytes } from '../host/process-table.ts';
-import type { KeysInUse, KeyWatch } from '../lifecycle/managed-service.ts';
-import type { StateFile } from '../lifecycle/state-file.ts';
+import type { KeysInUse } from '../lifecycle/managed-service.ts';
 import { type ComponentProbes, selectSamples, type WantedValues } from '../probes/component-probes.ts';
 import { readConsensusVotes } from '../probes/consensus-votes.ts';
 import { isMeantToRun, type RuntimeAdapter, ServiceUnloaded } from '../runtime/contract/runtime-adapter.ts';
-import type { SigningFields, SigningWatch } from '../signing/watch/signing-watch.ts';
+import type { SigningFields } from '../signing/watch/signing-watch.ts';
 import { checksumsOf } from '../upgrade/record/attempt-result.ts';
+import { type KeyedComponent, withUnnamedKeys } from './unnamed-keys.ts';
 
 const RUNTIME_TYPES: Readonly<Record<RuntimeAdapter['runtimeType'], RuntimeType>> = {
   systemd: RuntimeType.SYSTEMD,
@@ -35,14 +34,11 @@ const RUNTIME_HEALTHS = {
   unhealthy: RuntimeHealth.UNHEALTHY,
 } as const;
 
-export interface ReportedComponent {
+export interface ReportedComponent extends KeyedComponent {
   readonly binaryName: string;
   readonly runtime: RuntimeAdapter;
   readonly probes: ComponentProbes;
   readonly checkpoints?: Checkpoints;
-  readonly signing?: SigningWatch;
-  readonly keys?: KeyWatch | undefined;
-  readonly intent?: StateFile<RunIntent> | undefined;
   /**
    * What the node has announced about stopping for a fork.
    * @param height its height now; null if that can't be read
@@ -96,8 +92,9 @@ export async function reportOn(
       status.state === 'running' ? [status.mainPid, status.mainPidStartedAt, status.runningChecksum].join() : null,
     answers: metrics.error === '',
   });
+  const isDown = status.state === 'stopped' || status.state === 'waiting_restart';
   // A key that was copied to a stopped node is reported before its first start, so that a ban can cover that start.
-  const nextKeys = status.state === 'stopped' ? await component.keys?.nextKeys() : null;
+  const nextKeys = isDown ? await component.keys?.nextKeys() : null;
   // It follows the status, so that an answer is never credited to a later process.
   const signing = await component.signing?.report(wanted === NOTHING ? null : wanted.probes, status, nextKeys);
   const following = component.keys?.follow(status, keysInUse(signing)).then(() => null, describeError);
@@ -132,7 +129,8 @@ export async function reportOn(
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),
     ...(notice && { haltNotice: { height: BigInt(notice.height), planName: notice.planName } }),
     ...(forkSchedule && { forkSchedule }),
-    ...signing,
+    // Key files that cannot be read must not make the whole component unreadable.
+    ...(await withUnnamedKeys(component, signing).catch(() => signing)),
     ...(votes && { consensusVotes: wireVotes(votes) }),
   };
   return { report, height, keyTrouble: following };

@@ -120,6 +120,22 @@ it.each([
   expect(standby.rules()).toMatchObject(expected);
 });
 
+it('bans one of two nodes that crash before they name their key: the one that was not started last', async () => {
+  const { old, standby } = await failover(['AA'], ['BB']);
+  const crashing = (startedWithKeysMsAgo) =>
+    componentReport({ ...down(true), startedWithKeysMsAgo, signing: { unit: 'block', localKeys: { ids: ['AA'] } } });
+  const banned = async () => {
+    const bans = startBansOf(await loadSharedKeys(fixture.db));
+    return [old, standby].map(({ nodeId }) => bans.get(nodeId).length);
+  };
+  await standby.report(crashing(0n));
+  await old.report(crashing(3_600_000n));
+  expect(await banned()).toEqual([1, 0]);
+  await old.report(crashing(0n));
+  await standby.report(crashing(60_000n));
+  expect(await banned()).toEqual([0, 1]);
+});
+
 it('keeps confirming the key of a node that asks to start, also if no other node has it', async () => {
   const { old } = await failover([]);
   await old.report(asking('CC'));

@@ -70,7 +70,8 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
       crashed = excluded.crashed, other_instances = excluded.other_instances, health_error = excluded.health_error,
       halt_height = excluded.halt_height, halt_plan = excluded.halt_plan, fork_schedule = excluded.fork_schedule,
       health = excluded.health, local_keys = coalesce(excluded.local_keys, old.local_keys),
-      keys_loaded_at = coalesce(excluded.keys_loaded_at, case
+      keys_loaded_at = greatest(excluded.keys_loaded_at, case
+        when excluded.keys_loaded_at = now() then null
         when (excluded.local_keys <> old.local_keys) is not true then old.keys_loaded_at
         when excluded.local_keys = array[old.staked_key] then old.staked_key_loaded_at
       end),
@@ -137,8 +138,7 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
     health: judged?.health ?? null,
     local_keys: report.signing?.localKeys?.ids.slice(0, MAX_LOCAL_KEYS).map((id) => storableText(id, 100)) ?? null,
-    // Postgres reads this as the time of the transaction, which `updated_at` gets too.
-    keys_loaded_at: report.signing?.keys?.count ? 'now' : null,
+    keys_loaded_at: keysLoadedAt(report),
     ...stakedKeyOf(report),
     health_error:
       storableText(
@@ -149,6 +149,13 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,
     fork_schedule: storedForkReport(report.forkSchedule),
   };
+}
+
+/** A node that was started with its keys has taken them over, even if it never gets to name them. */
+function keysLoadedAt({ signing, startedWithKeysMsAgo: ago }: ComponentReport): string | null {
+  // Postgres reads this as the time of the transaction, which `updated_at` gets too.
+  if (signing?.keys?.count) return 'now';
+  return ago === undefined ? null : new Date(Math.max(0, Date.now() - Number(ago))).toISOString();
 }
 
 function stakedKeyOf({ signing }: ComponentReport): { staked_key: string; staked_key_loaded_at: 'now' } | null {

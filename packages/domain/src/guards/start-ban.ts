@@ -40,7 +40,7 @@ export interface KeyHolder {
   readonly isReporting: boolean;
   /** It is silent, and counts as reporting only because the control plane has been away. */
   readonly isPresumed?: boolean;
-  /** Epoch milliseconds at which it was last `loaded`; 0 if unknown. */
+  /** Epoch milliseconds at which it was last `loaded`, or started with the key; 0 if unknown. */
   readonly loadedAt: number;
   /** Epoch milliseconds of its last report. */
   readonly reportedAt?: number;

@@ -91,7 +91,7 @@ export class SigningWatch {
       lastTurn: BigInt(this.#turns.lastTurn),
       ...(currentTurn !== undefined && { currentTurn: BigInt(currentTurn) }),
       ...(missableBlocks !== undefined && { missableBlocks: BigInt(missableBlocks) }),
-      ...(localKeys && this.#areKeysDue(localKeys) && { localKeys: { ids: [...localKeys] } }),
+      ...(localKeys && this.areKeysDue(localKeys) && { localKeys: { ids: [...localKeys] } }),
     };
     return { ...(network && { network }), ...(signing && { signing }) };
   }
@@ -124,7 +124,8 @@ export class SigningWatch {
     run.asking = false;
   }
 
-  #areKeysDue(ids: readonly string[]): boolean {
+  /** A long list is not repeated in every heartbeat. The caller must send it if it is due. */
+  areKeysDue(ids: readonly string[]): boolean {
     const [text, at] = [ids.join(), performance.now()];
     const sent = this.#sentKeys;
     if (ids.length > SHORT_KEY_LIST && sent?.text === text && at - sent.at < REPEAT_KEYS_MS) return false;

@@ -1438,6 +1438,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: optional uint64 stopped_at_boot_ms = 118;
    */
   stoppedAtBootMs?: bigint | undefined;
+
+  /**
+   * It was started with `signing.local_keys` this long ago and is meant to run, but does not name them itself, as in a crash loop.
+   *
+   * @generated from field: optional uint64 started_with_keys_ms_ago = 119;
+   */
+  startedWithKeysMsAgo?: bigint | undefined;
 };
 
 /**

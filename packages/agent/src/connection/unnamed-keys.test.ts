@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { bootId } from '../host/process-table.ts';
+import { reportOn } from './component-report.ts';
+
+const MINUTE = 60_000;
+
+/** @returns the local keys of the report, and how many minutes ago it says that the node was started with them */
+async function reported(state, { newKey = null, answer = {}, ...intent } = {}) {
+  const stored = { state: 'run', sinceMs: Date.now() - 9 * MINUTE, bootId: await bootId(), ...intent };
+  const component = {
+    runtime: { status: async () => ({ state, mainPid: null }), configChecksums: async () => ({}) },
+    probes: { read: async () => ({ samples: [] }), knownForks: () => undefined },
+    keys: { follow: async () => undefined, nextKeys: async () => ['AA'], newKey: async () => newKey },
+    intent: { read: () => stored },
+    signing: {
+      areKeysDue: () => true,
+      report: async (_, __, ids) => ({ signing: { ...(ids && { localKeys: { ids } }), ...answer } }),
+    },
+  };
+  const { signing, startedWithKeysMsAgo: ago } = (await reportOn(component, [], null)).report;
+  return [signing.localKeys?.ids, ago && Math.floor(Number(ago) / MINUTE)];
+}
+
+it.each(['waiting_restart', 'running', 'stopped'])('reports the start of a silent node that is %s', async (state) => {
+  expect(await reported(state)).toEqual([['AA'], 9]);
+  expect(await reported(state, { startedAtMs: Date.now() - 2 * MINUTE })).toEqual([['AA'], 2]);
+});
+
+it.each([
+  ['must stay down', { state: 'duplicate_key' }],
+  ['the agent is starting, and may yet stop for its key', { state: 'restart' }],
+  ['was given the key after its start', { newKey: 'AA' }],
+  ['its host has started at boot', { bootId: 'earlier' }],
+])('reports no start for a node that %s', async (_, facts) => {
+  expect(await reported('waiting_restart', facts)).toEqual([['AA'], undefined]);
+  expect(await reported('running', facts)).toEqual([undefined, undefined]);
+});
+
+it('believes a node that names its key', async () => {
+  const answer = { keys: { identity: 'BB', count: 1 }, localKeys: { ids: ['BB'] } };
+  expect(await reported('running', { answer })).toEqual([['BB'], undefined]);
+});

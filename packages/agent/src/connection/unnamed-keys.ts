@@ -1,0 +1,33 @@
+import type { RunIntent } from '@hoodcloud/domain/guards/run-intent';
+import { bootId } from '../host/process-table.ts';
+import type { KeyWatch } from '../lifecycle/managed-service.ts';
+import type { StateFile } from '../lifecycle/state-file.ts';
+import type { SigningFields, SigningWatch } from '../signing/watch/signing-watch.ts';
+
+export interface KeyedComponent {
+  readonly signing?: SigningWatch;
+  readonly keys?: KeyWatch | undefined;
+  readonly intent?: StateFile<RunIntent> | undefined;
+}
+
+/**
+ * Adds the keys of a node that was started with them, but crashes or loads before it names them. Otherwise nobody would
+ * know that a standby has taken over, and a fixed release would start it beside the old validator.
+ */
+export async function withUnnamedKeys(
+  component: KeyedComponent,
+  fields: SigningFields = {},
+): Promise<SigningFields & { readonly startedWithKeysMsAgo?: bigint }> {
+  const [{ signing }, { keys }, intent] = [fields, component, component.intent?.read()];
+  // A start at boot is no takeover until it has been checked.
+  if (!signing || signing.keys || intent?.state !== 'run' || intent.bootId !== (await bootId())) return fields;
+  const ids = await keys?.nextKeys();
+  if (!ids?.length || (await keys?.newKey())) return fields;
+  // The process of a crash loop may never be seen at its first start.
+  const startedAtMs = Math.max(intent.startedAtMs ?? 0, intent.sinceMs);
+  return {
+    ...fields,
+    signing: { ...signing, ...(component.signing?.areKeysDue(ids) && { localKeys: { ids: [...ids] } }) },
+    startedWithKeysMsAgo: BigInt(Math.max(0, Math.round(Date.now() - startedAtMs))),
+  };
+}
