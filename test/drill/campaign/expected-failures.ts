@@ -58,6 +58,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'compose,governance-fork,crashes-once',
   },
   {
+    why: 'The version in an image is not checked, so an old build counts as ready for the fork.',
+    faults: ['ready-but-not-crossed'],
+    where: /^compose,.*,old-build/,
+    shownBy: 'compose,governance-fork,old-build,failover-in-blackout@swap:standby,node-added@armed:standby',
+  },
+  {
     why: 'The incident for a failed undo stays open after a later release has repaired the node.',
     faults: ['incident-stays-open'],
     where: /fork.*,(crashes-(at-)?once|old-build)/,
