@@ -1,3 +1,5 @@
+import { create } from '@bufbuild/protobuf';
+import { LocalKeysSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import type { RunIntent } from '@hoodcloud/domain/guards/run-intent';
 import { bootId } from '../host/process-table.ts';
 import type { KeyWatch } from '../lifecycle/managed-service.ts';
@@ -27,7 +29,10 @@ export async function withUnnamedKeys(
   const startedAtMs = Math.max(intent.startedAtMs ?? 0, intent.sinceMs);
   return {
     ...fields,
-    signing: { ...signing, ...(component.signing?.areKeysDue(ids) && { localKeys: { ids: [...ids] } }) },
+    signing: {
+      ...signing,
+      ...(component.signing?.areKeysDue(ids) && { localKeys: create(LocalKeysSchema, { ids: [...ids] }) }),
+    },
     startedWithKeysMsAgo: BigInt(Math.max(0, Math.round(Date.now() - startedAtMs))),
   };
 }
