@@ -61,7 +61,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     why: 'The version in an image is not checked, so an old build counts as ready for the fork.',
     faults: ['ready-but-not-crossed'],
     where: /^compose,.*,old-build/,
-    shownBy: 'compose,governance-fork,old-build,failover-in-blackout@swap:standby,node-added@armed:standby',
+    shownBy: 'compose,governance-fork,old-build,failover-in-blackout@swap:standby',
   },
   {
     why: 'The incident for a failed undo stays open after a later release has repaired the node.',

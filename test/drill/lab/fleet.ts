@@ -6,7 +6,6 @@ import { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import { createLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { until } from '@hoodcloud/testkit/until';
-import { listen } from '../history/listener.ts';
 import type { Forkd } from './forkd.ts';
 import { ReleaseSite } from './release-site.ts';
 import { compose, type Runtime, systemd } from './runtimes.ts';
@@ -86,8 +85,6 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
     await site.beTrustedBy(host(name), 'hoodcloud-agent');
     const flags = await options.equip(host(name), runtime);
     await until(`a block on ${name}`, async () => (await height(node(name).rpcUrl)) > 1);
-    // Another disturbance may have stopped the server.
-    await until('the server to answer', () => listen(server.api));
     await host(name).sh(
       `${server.joinLine} --chain ${CHAIN} ${SENTRIES.includes(name) ? '--node-type sentry' : ''} ${flags}`,
     );
