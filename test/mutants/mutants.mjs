@@ -348,7 +348,7 @@ export const MUTANTS = [
     name: 'crashing-standby-not-seen',
     guarantee: 'A standby that was started with the key has taken it over, even if it crashes before it answers.',
     file: `${AGENT}/connection/component-report.ts`,
-    find: 'await withUnnamedKeys(component, signing).catch(() => signing)',
+    find: 'await withUnnamedKeys(component, status, signing).catch(() => signing)',
     replace: 'signing',
     test: `${AGENT}/connection/unnamed-keys.test.ts`,
   },

@@ -130,7 +130,7 @@ export async function reportOn(
     ...(notice && { haltNotice: { height: BigInt(notice.height), planName: notice.planName } }),
     ...(forkSchedule && { forkSchedule }),
     // Key files that cannot be read must not make the whole component unreadable.
-    ...(await withUnnamedKeys(component, signing).catch(() => signing)),
+    ...(await withUnnamedKeys(component, status, signing).catch(() => signing)),
     ...(votes && { consensusVotes: wireVotes(votes) }),
   };
   return { report, height, keyTrouble: following };

@@ -29,11 +29,18 @@ it.each(['waiting_restart', 'running', 'stopped'])('reports the start of a silen
 it.each([
   ['must stay down', { state: 'duplicate_key' }],
   ['the agent is starting, and may yet stop for its key', { state: 'restart' }],
-  ['was given the key after its start', { newKey: 'AA' }],
   ['its host has started at boot', { bootId: 'earlier' }],
 ])('reports no start for a node that %s', async (_, facts) => {
   expect(await reported('waiting_restart', facts)).toEqual([['AA'], undefined]);
   expect(await reported('running', facts)).toEqual([undefined, undefined]);
+});
+
+it.each([
+  ['running', [undefined, undefined]],
+  ['stopped', [['AA'], undefined]],
+  ['waiting_restart', [['AA'], 9]],
+])('counts a key that no process was seen with only if a restart will load it: %s', async (state, expected) => {
+  expect(await reported(state, { newKey: 'AA' })).toEqual(expected);
 });
 
 it('believes a node that names its key', async () => {

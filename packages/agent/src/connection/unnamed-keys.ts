@@ -4,6 +4,7 @@ import type { RunIntent } from '@hoodcloud/domain/guards/run-intent';
 import { bootId } from '../host/process-table.ts';
 import type { KeyWatch } from '../lifecycle/managed-service.ts';
 import type { StateFile } from '../lifecycle/state-file.ts';
+import type { RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import type { SigningFields, SigningWatch } from '../signing/watch/signing-watch.ts';
 
 export interface KeyedComponent {
@@ -18,14 +19,15 @@ export interface KeyedComponent {
  */
 export async function withUnnamedKeys(
   component: KeyedComponent,
+  { state }: RuntimeStatus,
   fields: SigningFields = {},
 ): Promise<SigningFields & { readonly startedWithKeysMsAgo?: bigint }> {
   const [{ signing }, { keys }, intent] = [fields, component, component.intent?.read()];
   // A start at boot is no takeover until it has been checked.
   if (!signing || signing.keys || intent?.state !== 'run' || intent.bootId !== (await bootId())) return fields;
   const ids = await keys?.nextKeys();
-  if (!ids?.length || (await keys?.newKey())) return fields;
-  // The process of a crash loop may never be seen at its first start.
+  // The processes of a crash loop may be too brief to be seen, and the next one loads what is on the disk.
+  if (!ids?.length || (state !== 'waiting_restart' && (await keys?.newKey()))) return fields;
   const startedAtMs = Math.max(intent.startedAtMs ?? 0, intent.sinceMs);
   return {
     ...fields,
