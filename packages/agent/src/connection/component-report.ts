@@ -120,7 +120,8 @@ export async function reportOn(
     referenceError: head?.error ?? '',
     configChecksums,
     checkpoints,
-    crashed: status.crashed ?? false,
+    // A container that waits for its restart must not count as stopped, which would free its key.
+    crashed: status.crashed === true || (status.state === 'waiting_restart' && !status.held),
     stopped: status.state === 'stopped' && !isMeantToRun(status) && !status.exited,
     asksToStart,
     ...(stoppedAtBootMs !== undefined && { stoppedAtBootMs: BigInt(stoppedAtBootMs) }),

@@ -4,8 +4,7 @@ import { reportOn } from './component-report.ts';
 
 const MINUTE = 60_000;
 
-/** @returns the local keys of the report, and how many minutes ago it says that the node was started with them */
-async function reported(state, { newKey = null, answer = {}, ...intent } = {}) {
+async function reportOf(state, { newKey = null, answer = {}, ...intent } = {}) {
   const stored = { state: 'run', sinceMs: Date.now() - 9 * MINUTE, bootId: await bootId(), ...intent };
   const component = {
     runtime: { status: async () => ({ state, mainPid: null }), configChecksums: async () => ({}) },
@@ -17,11 +16,16 @@ async function reported(state, { newKey = null, answer = {}, ...intent } = {}) {
       report: async (_, __, ids) => ({ signing: { ...(ids && { localKeys: { ids } }), ...answer } }),
     },
   };
-  const { signing, startedWithKeysMsAgo: ago } = (await reportOn(component, [], null)).report;
+  return (await reportOn(component, [], null)).report;
+}
+
+/** @returns the local keys of the report, and how many minutes ago it says that the node was started with them */
+async function reported(state, facts?) {
+  const { signing, startedWithKeysMsAgo: ago } = await reportOf(state, facts);
   return [signing.localKeys?.ids, ago && Math.floor(Number(ago) / MINUTE)];
 }
 
-it.each(['waiting_restart', 'running', 'stopped'])('reports the start of a silent node that is %s', async (state) => {
+it.each(['waiting_restart', 'running'])('reports the start of a silent node that is %s', async (state) => {
   expect(await reported(state)).toEqual([['AA'], 9]);
   expect(await reported(state, { startedAtMs: Date.now() - 2 * MINUTE })).toEqual([['AA'], 2]);
 });
@@ -40,7 +44,16 @@ it.each([
   ['stopped', [['AA'], undefined]],
   ['waiting_restart', [['AA'], 9]],
 ])('counts a key that no process was seen with only if a restart will load it: %s', async (state, expected) => {
-  expect(await reported(state, { newKey: 'AA' })).toEqual(expected);
+  expect(await reported(state, { newKey: 'AA', startedAtMs: 1 })).toEqual(expected);
+});
+
+it('reports only a start that was seen for a node that is down for good', async () => {
+  expect(await reported('stopped')).toEqual([['AA'], undefined]);
+  expect(await reported('stopped', { startedAtMs: Date.now() - 20 * MINUTE })).toEqual([['AA'], 20]);
+});
+
+it('reports a container that waits for its restart as crashed, so that its key does not count as free', async () => {
+  expect(await reportOf('waiting_restart')).toMatchObject({ active: false, crashed: true });
 });
 
 it('believes a node that names its key', async () => {

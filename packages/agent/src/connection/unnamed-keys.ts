@@ -28,7 +28,9 @@ export async function withUnnamedKeys(
   const ids = await keys?.nextKeys();
   // The processes of a crash loop may be too brief to be seen, and the next one loads what is on the disk.
   if (!ids?.length || (state !== 'waiting_restart' && (await keys?.newKey()))) return fields;
-  const startedAtMs = Math.max(intent.startedAtMs ?? 0, intent.sinceMs);
+  // The intent of a failed service can return to `run` without any start, when its lock is lifted.
+  const startedAtMs = state === 'stopped' ? intent.startedAtMs : Math.max(intent.startedAtMs ?? 0, intent.sinceMs);
+  if (startedAtMs === undefined) return fields;
   return {
     ...fields,
     signing: {
