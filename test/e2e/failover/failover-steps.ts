@@ -155,7 +155,9 @@ export class Failover {
       'the confirmed start',
       async () => (await host.exec('systemctl', 'is-active', 'forkd')).stdout.includes('activating'),
       60_000,
-    );
+    ).catch(async (cause: unknown) => {
+      throw new Error(`start-node said: ${(await first).stderr}`, { cause });
+    });
     expect((await agent(this.#primary, 'start-node')).stderr).toContain('was not started');
     await host.sh(`rm ${slow}; systemctl daemon-reload`);
     expect(await first).toMatchObject({ code: 0 });

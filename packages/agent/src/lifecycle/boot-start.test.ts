@@ -26,7 +26,7 @@ async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
   const { agent, host } = scene;
   const service = agent.service();
   const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
-  host.shows = { ...host.shows, mainPidStartedAt: (uptimeMs - runsForMs) / 10, ...shows };
+  host.shows = { ...host.shows, mainPidStartedAt: Math.round((uptimeMs - runsForMs) / 10), ...shows };
   await service.parts.intent.write({ state: 'run', sinceMs: 0, wasEnabled: true, bootId: 'earlier', ...intent });
   const errors = [];
   const log = pino({ level: 'error' }, { write: (line) => errors.push(JSON.parse(line)) });

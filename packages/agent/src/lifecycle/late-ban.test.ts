@@ -19,7 +19,7 @@ async function bannedAfterItsStart({ holderRuns = false, holderSeenMsAgo = 20_00
   const { agent, host } = scene;
   const service = agent.service();
   const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
-  host.shows = { ...host.shows, mainPidStartedAt: (uptimeMs - 5_000) / 10 };
+  host.shows = { ...host.shows, mainPidStartedAt: Math.round((uptimeMs - 5_000) / 10) };
   const state = wasBusy ? 'run' : 'stopped';
   await service.parts.intent.write({ state, sinceMs: 0, wasEnabled: true, bootId: await bootId() });
   if (!wasBusy) await agent.watch();

@@ -34,7 +34,7 @@ describe('while a command waits for its download', () => {
     const { agent, host, service, hear, fail } = await watched();
     const takeOver = async () => {
       const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
-      host.shows = { ...host.shows, mainPidStartedAt: (uptimeMs - 5_000) / 10 };
+      host.shows = { ...host.shows, mainPidStartedAt: Math.round((uptimeMs - 5_000) / 10) };
       hear(false, 20_000);
       await vi.waitFor(() => expect(service.ban?.isOutdated).toBe(true), PATIENT).finally(fail);
     };
