@@ -23,13 +23,18 @@ async function interrupted(meanwhile, point = 'after:install_artifact', fields =
 /** Does this once the agent asks about its key, and then lets the agent's time run out. */
 function whenAsked(agent, act) {
   agent.firstContact = async () => true;
+  let acting: unknown;
   const timer = setInterval(async () => {
     if (agent.service().parts.intent.read()?.asksUntilMs === undefined) return;
     clearInterval(timer);
-    await act();
+    acting = act();
+    await acting;
     agent.clockAheadMs = 600_000;
   }, 20);
-  onTestFinished(() => clearInterval(timer));
+  onTestFinished(async () => {
+    clearInterval(timer);
+    await acting; // it may still write to the directory that is removed next
+  });
 }
 
 const answer = (agent, rules) =>
