@@ -34,7 +34,7 @@ export async function stopService(service: ManagedService, stop: Stop): Promise<
   // The script of the start that has failed may still be at work.
   const check = purpose === 'undo' && keys?.isStandby?.() ? keys.startCheck?.() : null;
   if (purpose !== 'by_hand' || stop.holds) await runtime.hold();
-  const stopping = runtime.stop(signal);
+  const stopping = runtime.stop(signal, purpose === 'by_hand');
   await (check ? endEachUntil(service, check, stopping) : stopping);
   if (purpose === 'ban') await runtime.hold(purpose);
   // Again, because the agent may have seen it running in between.

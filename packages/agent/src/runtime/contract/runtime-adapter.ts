@@ -63,10 +63,10 @@ export interface RuntimeAdapter {
   /**
    * Asks the service to stop and waits until its processes (by pid and start time) are gone. Never kills. Idempotent:
    * resolves immediately if it is stopped. The caller sets the hold first, so that the service does not restart.
-   * A stop without the hold is an operator's, after which an earlier exit no longer counts as `crashed`.
+   * @param isByHand an operator wants it down, so an earlier exit no longer counts as `crashed`, even after a hold
    * @throws RuntimeError `stop_overrun` if the signal aborts first; the stop then continues in the background
    */
-  stop(signal: AbortSignal): Promise<void>;
+  stop(signal: AbortSignal, isByHand?: boolean): Promise<void>;
 
   /**
    * Waits until every process of the service has exited, after a `stop_overrun`. The signal aborts only the wait, never

@@ -19,7 +19,7 @@ const SAMPLES: Readonly<Record<string, RegExp>> = {
   contract: /adapter the (hold|backup) |is installed once|is refused when|is not started|never killed|says why/,
   layer: /never go backwards|cache of 20/,
   compose: /has one container after an upgrade|after compose down/,
-  status: /has crashed when it exited|names its copy|a busy Docker|is named only if/,
+  status: /was locked|has crashed when it exited|names its copy|a busy Docker|is named only if/,
 };
 
 const FILES: readonly (readonly [title: string, host: string, file: string])[] = [

@@ -187,9 +187,9 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     }
   }
 
-  async stop(signal: AbortSignal): Promise<void> {
+  async stop(signal: AbortSignal, isByHand?: boolean): Promise<void> {
     await this.#installer.prepareSwap().catch(() => undefined); // it only saves downtime: the swap repeats it
-    await this.#service.stop(signal);
+    await this.#service.stop(signal, isByHand);
   }
 
   waitUntilGone(signal: AbortSignal): Promise<void> {

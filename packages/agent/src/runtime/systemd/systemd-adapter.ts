@@ -84,8 +84,8 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     return this.#service.start(options);
   }
 
-  stop(signal: AbortSignal): Promise<void> {
-    return this.#service.stop(signal);
+  stop(signal: AbortSignal, isByHand?: boolean): Promise<void> {
+    return this.#service.stop(signal, isByHand);
   }
 
   expectStop(isExpected: boolean): Promise<void> {

@@ -180,7 +180,7 @@ export class SystemdService {
     await this.#neighbours.queueStarts();
   }
 
-  async stop(signal: AbortSignal): Promise<void> {
+  async stop(signal: AbortSignal, isByHand?: boolean): Promise<void> {
     const { found, settings } = await this.#control.lookAtSettings();
     if (found.state === 'stopped') {
       if (await this.#hasCrashed(found)) await this.#guard.raise(settings); // for the start that follows
@@ -189,7 +189,7 @@ export class SystemdService {
       await this.#guard.raise(settings);
       await this.#control.stop(found, signal);
     }
-    if (!(await this.#hold.isSet())) await this.#log.markStop();
+    if (isByHand) await this.#log.markStop();
   }
 
   /** Raises the guard ahead of the stop, because it takes a daemon-reload. */

@@ -89,10 +89,10 @@ export class UnitGroup {
     for (const service of [...this.#others, this.#own]) await service.release();
   }
 
-  async stop(signal: AbortSignal): Promise<void> {
+  async stop(signal: AbortSignal, isByHand?: boolean): Promise<void> {
     // All first, because systemd may stop a unit along with another.
     for (const service of this.#all) await remember(service, 'keep');
-    for (const service of this.#all.toReversed()) await service.stop(signal);
+    for (const service of this.#all.toReversed()) await service.stop(signal, isByHand);
   }
 
   /** A stop that timed out has not reached the remaining units, so it is continued here. */

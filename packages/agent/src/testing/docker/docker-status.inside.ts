@@ -1,7 +1,9 @@
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { stopService } from '../../lifecycle/stop-service.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import { servicesInMemory } from '../fake/service-in-memory.ts';
 import { sh } from './test-agent.ts';
 import { docker, startRegistry } from './test-container.ts';
 import { NODE, nodeImage, TestNode } from './test-node.ts';
@@ -34,6 +36,17 @@ describe('a container that is down', () => {
     expect(await status()).toMatchObject({ state: 'stopped', crashed: true, wantedRunning: true });
     expect(await node.agent.upgrade(v2)).toMatchObject(COMPLETED);
     expect(await status()).toMatchObject({ state: 'running', crashed: false, runningChecksum: v2.checksum });
+  });
+
+  it('stays stopped after stop-node, although it had crashed and was locked', async () => {
+    await node.run(v1.url);
+    await sh(`touch ${node.folder}/data/exit-2; docker wait ${NODE}`);
+    const [adapter, signal] = [node.agent.adapter(), AbortSignal.timeout(PATIENT.timeout)];
+    const service = servicesInMemory()(adapter);
+    await stopService(service, { purpose: 'ban', signal });
+    await stopService(service, { purpose: 'by_hand', signal });
+    await adapter.release();
+    expect(await service.observe()).toMatchObject({ intent: { state: 'stopped' }, status: { crashed: false } });
   });
 
   it('has not started, although a busy Docker still reports it as running', async () => {

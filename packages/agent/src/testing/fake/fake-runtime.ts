@@ -84,10 +84,10 @@ export class FakeRuntime implements RuntimeAdapter {
     if (host.process === null) throw new RuntimeError('start_failed', `it crashed: ${host.log.at(-1)}`);
   }
 
-  async stop(signal: AbortSignal): Promise<void> {
+  async stop(signal: AbortSignal, isByHand?: boolean): Promise<void> {
     this.#beforeCall('stop');
     const host = this.#host;
-    if (!host.held) host.gaveUp = false;
+    if (isByHand) host.gaveUp = false;
     if (host.process === null && !host.wanted) return;
     host.journal.push('stop');
     host.wanted = false;

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
+import { stopService } from '../../lifecycle/stop-service.ts';
 import { servicesInMemory } from '../fake/service-in-memory.ts';
 import { shell, soon, systemctl, UnitUnderTest, until } from './unit-under-test.ts';
 
@@ -74,12 +75,24 @@ it.each([
     };
     await exit(status)();
     await until(hasCrashed);
-    await unit.adapter().stop(soon());
+    await unit.adapter().stop(soon(), true);
     expect(await adapter.status()).toMatchObject({ wantedRunning: false, crashed: false });
     await systemctl('start', unit.name);
     await until(hasCrashed);
   },
 );
+
+it('remembers stop-node of a failed unit after its lock is lifted', async () => {
+  unit = await UnitUnderTest.write({ service: script(0) });
+  const adapter = await unit.started();
+  const service = servicesInMemory()(adapter);
+  await exit(1)();
+  await reaches('ActiveState', 'failed');
+  await stopService(service, { purpose: 'ban', signal: soon() });
+  await stopService(service, { purpose: 'by_hand', signal: soon() });
+  await adapter.release();
+  expect(await service.observe()).toMatchObject({ intent: { state: 'stopped' }, status: { crashed: false } });
+});
 
 it.each([
   [129, 'true', 'safety_stop'],

@@ -140,10 +140,10 @@ export class ContainerService {
     );
   }
 
-  async stop(signal: AbortSignal): Promise<void> {
+  async stop(signal: AbortSignal, isByHand?: boolean): Promise<void> {
     let look = await this.#look();
     // Docker keeps no trace of an operator's stop of a container that has crashed.
-    if (look.view !== null && look.state === 'stopped' && look.record.heldPolicy === null)
+    if (look.view !== null && look.state === 'stopped' && isByHand)
       await this.#parts.record.change({ askedToStop: runOf(look.view) });
     // Repeat if someone restarts it meanwhile.
     while (look.view !== null && look.state !== 'stopped') {
