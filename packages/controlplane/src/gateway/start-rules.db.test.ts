@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 import { validatorWarnings } from '../plans/validator-warnings.ts';
 import { eventually } from '../testing/gateway/eventually.ts';
@@ -134,6 +134,12 @@ it('bans one of two nodes that crash before they name their key: the one that wa
   await old.report(crashing(0n));
   await standby.report(crashing(60_000n));
   expect(await banned()).toEqual([0, 1]);
+
+  // The gateway's clock may differ from the database's.
+  const slowClock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() - 60_000);
+  onTestFinished(() => slowClock.mockRestore());
+  await standby.report(crashing(0n));
+  expect(await banned()).toEqual([1, 0]);
 });
 
 it('keeps confirming the key of a node that asks to start, also if no other node has it', async () => {

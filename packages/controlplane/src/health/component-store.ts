@@ -54,13 +54,15 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
     insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid, checkpoints,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
            crashed, other_instances, health_error, halt_height, halt_plan, health, local_keys, fork_schedule, host_changes,
-           image, keys_loaded_at, staked_key, staked_key_loaded_at)
-    select c.* from jsonb_to_recordset(${storableJson([...latest.values()])}::jsonb) as c(node_id uuid,
+           image, staked_key, staked_key_loaded_at, keys_loaded_at)
+    select c.*, now() - (report->>'keys_loaded_ms_ago')::float8 * interval '1 ms'
+      from jsonb_array_elements(${storableJson([...latest.values()])}::jsonb) as report,
+           jsonb_to_record(report) as c(node_id uuid,
            binary_name text, runtime_type text, artifact_kind text, active bool, main_pid int, checkpoints jsonb,
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
            halt_height bigint, halt_plan text, health text, local_keys text[], fork_schedule jsonb, host_changes text[],
-           image text, keys_loaded_at timestamptz, staked_key text, staked_key_loaded_at timestamptz)
+           image text, staked_key text, staked_key_loaded_at timestamptz)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
@@ -138,7 +140,7 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
     health: judged?.health ?? null,
     local_keys: report.signing?.localKeys?.ids.slice(0, MAX_LOCAL_KEYS).map((id) => storableText(id, 100)) ?? null,
-    keys_loaded_at: keysLoadedAt(report),
+    keys_loaded_ms_ago: keysLoadedMsAgo(report),
     ...stakedKeyOf(report),
     health_error:
       storableText(
@@ -152,10 +154,10 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
 }
 
 /** A node that was started with its keys has taken them over, even if it never gets to name them. */
-function keysLoadedAt({ signing, startedWithKeysMsAgo: ago }: ComponentReport): string | null {
-  // Postgres reads this as the time of the transaction, which `updated_at` gets too.
-  if (signing?.keys?.count) return 'now';
-  return ago === undefined ? null : new Date(Math.max(0, Date.now() - Number(ago))).toISOString();
+function keysLoadedMsAgo({ signing, startedWithKeysMsAgo: ago }: ComponentReport): number | null {
+  // Only keys that are loaded now get the same time as `updated_at`.
+  if (signing?.keys?.count) return 0;
+  return ago === undefined ? null : Math.max(1, Math.min(Number(ago), Date.now()));
 }
 
 function stakedKeyOf({ signing }: ComponentReport): { staked_key: string; staked_key_loaded_at: 'now' } | null {
