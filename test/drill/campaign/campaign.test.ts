@@ -82,8 +82,9 @@ it.each([
 });
 
 it('expects only failures that a campaign can see end', () => {
-  for (const { faults, where, shownBy } of EXPECTED_FAILURES) {
-    expect(Object.values(PROPERTIES).flatMap(Object.keys)).toEqual(expect.arrayContaining(faults));
+  for (const { faults, sometimes = [], where, shownBy } of EXPECTED_FAILURES) {
+    expect(Object.values(PROPERTIES).flatMap(Object.keys)).toEqual(expect.arrayContaining([...faults, ...sometimes]));
+    expect(faults).not.toEqual([]);
     expect(nameOf(scenarioNamed(shownBy, catalog))).toMatch(where);
   }
 });

@@ -2,9 +2,11 @@
 export interface ExpectedFailure {
   readonly why: string;
   readonly faults: readonly string[];
+  /** Further faults of the same defect that depend on timing. They leave the list with the entry. */
+  readonly sometimes?: readonly string[];
   /** The scenarios in which it is expected, by their names. */
   readonly where: RegExp;
-  /** A scenario that shows all its faults every time. Each campaign begins with these. */
+  /** A scenario that shows all of `faults` every time. Each campaign begins with these. */
   readonly shownBy: string;
 }
 
@@ -16,8 +18,9 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
   },
   {
-    why: 'A node that crashes after its health check opens only warnings, which no channel gets by default.',
+    why: 'A node that crashes after its health check is healthy until its third crash, and opens only warnings.',
     faults: ['no-page'],
+    sometimes: ['called-healthy'],
     where: /crashes-later/,
     shownBy: 'systemd,config-change,crashes-later,cancel@check:first',
   },

@@ -26,7 +26,7 @@ export function verdictOf(history: History, expected: readonly ExpectedFailure[]
     return { scenario, missedRelease, result: 'did not count', faults: [], lines: [spoiled, ...seen] };
   }
   const isExpected = (fault: string): boolean =>
-    expected.some((one) => one.faults.includes(fault) && one.where.test(scenario));
+    expected.some((one) => [...one.faults, ...(one.sometimes ?? [])].includes(fault) && one.where.test(scenario));
   const gone = expected
     .filter(({ shownBy }) => shownBy === scenario)
     .flatMap(({ why, ...one }) =>

@@ -138,6 +138,15 @@ describe('the properties', () => {
     expect(faultsOf(historyWith(pagedWithKey('validator has the same key.')))).not.toContain('page-hides-the-signer');
   });
 
+  it.each([
+    ['AA', false],
+    ['BB', true],
+  ])('let a command leave the validator down only if its key signs elsewhere (%s)', (loadedKey, isFault) => {
+    const change = (sample) => Object.assign(sample.nodes.validator, DOWN) && rpc({ loadedKey })(sample);
+    const upgrade = command({ exitCode: 0, goal: { nodes: ['validator'], state: { release: 'v1.0.2' } } });
+    expect(faultsOf(historyWith(change, upgrade)).includes('false-success')).toBe(isFault);
+  });
+
   it('want a page also for two signers that were brief', () => {
     const brief = (sample) => sample.at < 30 && rpc({ loadedKey: 'AA' })(sample);
     expect(faultsOf(historyWith(brief, span('second-signer')))).toContain('no-page-for-two-signers');
@@ -156,6 +165,7 @@ describe('the properties', () => {
 describe('a verdict', () => {
   const signedTwice = historyWith(chain({ hasEvidence: true }), { deeds: [{ at: 10, text: 'failover begins' }] });
   const expected = { why: 'a reason', faults: ['double-signature'], where: /one/, shownBy: 'one' };
+  const missing = 'systemd,patch,refuses-peers,cancel@check:first';
 
   it('shows what led to a violation', () => {
     expect(verdictOf(signedTwice, []).lines).toEqual([
@@ -169,6 +179,9 @@ describe('a verdict', () => {
     ['failed', signedTwice, { ...expected, where: /other/ }],
     ['failed', historyWith(), expected],
     ['passed', historyWith(), { ...expected, shownBy: 'other' }],
+    ['failed as expected', signedTwice, { ...expected, faults: [], sometimes: ['double-signature', 'no-page'] }],
+    ['did not count', { ...historyWith(), scenario: missing }, { ...expected, shownBy: missing }],
+    ['failed', { ...signedTwice, scenario: missing }, { ...expected, faults: ['no-page'], shownBy: missing }],
     ['did not count', { ...signedTwice, spoiled: 'reboot missed its moment' }, expected],
     ['did not count', historyWith((sample) => chain({ at: sample.at + 30 })(sample)), expected],
     ['did not count', historyWith(chain({ height: 110 })), expected],

@@ -103,11 +103,13 @@ export const trueWords: Property = {
   },
 };
 
-/** A node that is not running is judged by the release that it last ran, unless a person has stopped it. */
+/** A node that is not running is judged by the release that it last ran, unless it was stopped or has been replaced. */
 function shortOf(now: Instant, { nodes, state }: Goal): string[] {
   return nodes.filter((name) => {
     const node = now.sample.nodes[name];
-    if (node === undefined || (node.process === null && now.is('stopped', name, 10))) return false;
+    if (node === undefined) return false;
+    const isReplaced = now.signers.length > 0 && now.past(name).keyFile?.startsWith(now.history.validatorKey);
+    if (node.process === null && (isReplaced || now.is('stopped', name, 10))) return false;
     const seen = { ...node, release: node.release ?? now.past(name).release };
     return Object.entries(state).some(([field, wanted]) => seen[field as keyof NodeTruth] !== wanted);
   });
