@@ -31,6 +31,18 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'systemd,rollback,refuses-peers,cancel@check:first,full-disk@before:validator',
   },
   {
+    why: 'A validator that is cut off after a fork pages nobody until its health check has timed out.',
+    faults: ['no-page'],
+    where: /fork.*,refuses-peers/,
+    shownBy: 'systemd,governance-fork,refuses-peers,agent-killed@check:standby,server-restored@check:first',
+  },
+  {
+    why: 'A canceled fork waits until its health checks have timed out, and a fixed release is refused meanwhile.',
+    faults: ['no-way-out'],
+    where: /fork.*,refuses-peers/,
+    shownBy: 'systemd,governance-fork,refuses-peers,agent-killed@check:standby,server-restored@check:first',
+  },
+  {
     why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
     faults: ['passed-a-bad-release'],
     where: /refuses-peers,.*failover/,

@@ -18,6 +18,6 @@ export const operation: Operation = {
     const goal = { nodes, state: { release: FIRST.Release } };
     await run.type(['hoodcloud-agent', 'rollback', '--yes'], { host: run.fleet.host('validator'), goal });
     // The control plane learns of it from the next heartbeats, and a disturbance may meet that too.
-    await run.wait(10);
+    await run.wait(16);
   },
 };
