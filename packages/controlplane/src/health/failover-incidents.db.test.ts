@@ -3,6 +3,7 @@ import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { findNode } from '../nodes/node-read-model.ts';
+import { tallySigning } from '../nodes/validator-list.ts';
 import { HealthFixture } from '../testing/health/health-fixture.ts';
 import { reportingNode, signs } from '../testing/health/reporting-node.ts';
 
@@ -22,7 +23,7 @@ async function failedOver() {
   await old.report(withKey);
   await old.report({ active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) });
   await standby.report(withKey);
-  return { old, standby, open, withKey };
+  return { chain, old, standby, open, withKey };
 }
 
 const STOPPED = { active: false, mainPid: 0, ...signs('SS', { keys: undefined, currentTurn: undefined }) };
@@ -39,7 +40,7 @@ it('an old validator that is stuck in an upgrade does not hide that its standby 
 });
 
 it('a validator that is stopped in its health check has an incident, unless a standby has taken over', async () => {
-  const { old, standby, withKey } = await failedOver();
+  const { chain, old, standby, withKey } = await failedOver();
   await standby.set({ state: 'maintenance', maintenance_owner: randomUUID() });
   await standby.report(STOPPED);
   expect([await isPaged(old), await isPaged(standby)], 'at the swap').toEqual([false, false]);
@@ -47,6 +48,9 @@ it('a validator that is stopped in its health check has an incident, unless a st
   expect(await isPaged(standby)).toBe(true);
   await old.report(withKey);
   expect([await isPaged(old), await isPaged(standby)]).toEqual([false, false]);
+  expect(await tallySigning(fixture.db, { chain_profile_id: chain }, new Date())).toMatchObject([
+    { status: 'signing', nodes: 1 },
+  ]);
 });
 
 it('a validator whose host goes silent in the middle of its upgrade is paged for like any other', async () => {

@@ -9,10 +9,10 @@ import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, wasAccepted } from '../incidents/lasting-incidents.ts';
 import type { NewIncident } from '../incidents/open-incident.ts';
-import { IS_COVERED, IS_REPLACED } from '../nodes/down-as.ts';
+import { IS_REPLACED, IS_STOPPED_IN_CHECK } from '../nodes/down-as.ts';
 import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
-import { IS_IN_CHECK, loadSharedKeys, type SharedKeys, startBansOf } from '../nodes/shared-keys.ts';
+import { loadSharedKeys, type SharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 
 export const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
@@ -69,10 +69,6 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
   };
 }
 
-/** Its health check only waits for such a node, so it is treated like any that was stopped. */
-const IS_STOPPED_IN_CHECK = sql`exists (
-  select from node_components c where c.node_id = n.id and not c.active and not c.crashed and ${IS_IN_CHECK})`;
-
 /** A node that a standby has replaced is left out, because the standby reports on the same key. */
 async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
   const online = onlineAt(now);
@@ -84,8 +80,7 @@ async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
       from nodes n
      where signing is not null and state not in ('terminating', 'terminated', 'failed')
        and (${inDoubt} or signing ->> 'keyLoss' is not null)
-       and not ${IS_REPLACED}
-       and (signing ->> 'signedAs' is null or not (${IS_STOPPED_IN_CHECK} and ${IS_COVERED}))`.execute(db);
+       and not ${IS_REPLACED}`.execute(db);
   return rows;
 }
 

@@ -1,5 +1,6 @@
 import type { DownAs } from '@hoodcloud/domain/node/down-as';
 import { sql } from 'kysely';
+import { IS_IN_CHECK } from './shared-keys.ts';
 
 const IS_STOPPED = sql`exists (select from node_components own where own.node_id = n.id and not own.active and not own.crashed)`;
 
@@ -8,7 +9,7 @@ const IS_STOPPED = sql`exists (select from node_components own where own.node_id
  * other need not be signing just now, because nobody does while a fork halts the chain. But `maintenance` hides that a
  * node is down, so such a node counts only if it was the last to sign.
  */
-export const IS_COVERED = sql`exists (
+const IS_COVERED = sql`exists (
   select from nodes other
    where other.chain_profile_id = n.chain_profile_id and other.state in ('healthy', 'syncing', 'degraded', 'maintenance')
      and other.id <> n.id and (other.state = 'maintenance' and other.signed_at < n.signed_at) is not true
@@ -24,5 +25,10 @@ export const DOWN_AS = sql<DownAs | null>`case
   when ${IS_STOPPED} then 'stopped'
   else 'failed' end`;
 
+/** Its health check only waits for such a node, so it is treated like any that was stopped. */
+export const IS_STOPPED_IN_CHECK = sql`exists (
+  select from node_components c where c.node_id = n.id and not c.active and not c.crashed and ${IS_IN_CHECK})`;
+
 /** The node `n` has signed, and is down while another signs in its place. */
-export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null and (${DOWN_AS}) = 'standby') is true)`;
+export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
+  and ((${DOWN_AS}) = 'standby' or ${IS_STOPPED_IN_CHECK} and ${IS_COVERED})) is true)`;
