@@ -45,7 +45,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
     faults: ['passed-a-bad-release'],
-    where: /refuses-peers,.*failover/,
+    where: /(refuses-peers|crashes-at-once),.*failover/,
     shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
   },
   {

@@ -11,7 +11,9 @@ export async function repair(run: Run): Promise<void> {
   if (!rollout || (isWell(run) && !isActive(run))) return;
   const id = run.subject === 'group' ? 'latest' : rollout.id;
   const command = (verb: string, ...more: string[]): string[] => ['hoodctl', run.subject, verb, id, ...more];
-  const watch = () => run.type(command('status', '--watch', '--timeout', '3m'));
+  // A stalled check that outlasts the disturbances by a minute will not end by itself.
+  const watch = () =>
+    run.type(command('status', '--watch', '--timeout', run.latest.said?.rollout?.status === 'paused' ? '1m' : '3m'));
   const isAtFault = ['bad', 'wrong'].includes(run.history.releases[rollout.version] ?? '');
 
   const advice = (await watch()).output.match(/^(Next|If the release is at fault): .*/gm)?.join() ?? '';
