@@ -50,7 +50,7 @@ export async function awaitFirstKey(
     suspect = typeof seen === 'object' ? seen.pid : 0;
     hadOwnKey ||= seen === 'own';
     if (suspect !== 0 || soFar === 'starting') continue;
-    if (seen === 'own' || status === 'gone' || status?.wantedRunning === false) return null;
+    if (seen === 'own' || status === 'gone' || (status && hasEnded(status))) return null;
     const hasFailed = soFar === 'failed';
     // Neither an undo nor the news that a signer is down should wait for a script that keeps failing.
     const awaitsRetries = !hadOwnKey && isStandby && (!hasFailed || isLastTry);
@@ -70,9 +70,14 @@ export async function awaitFirstKey(
   return null;
 }
 
+/** While systemd cleans up after a failed start, the unit looks as if it were being stopped, but it is tried again. */
+function hasEnded({ wantedRunning, state }: RuntimeStatus): boolean {
+  return !wantedRunning && state !== 'stopping';
+}
+
 /** A service counts as started while its script is still at work. That may run the node's binary for other tasks. */
 function mayStillCome(status: RuntimeStatus, atStart: RuntimeStatus, isLate: boolean, awaitsRetries: boolean): boolean {
   const hasCrashed = status.crashed || status.state === 'waiting_restart' || status.restarts !== atStart.restarts;
-  if (hasCrashed) return awaitsRetries && status.state !== 'stopped';
+  if (hasCrashed || status.state === 'stopping') return awaitsRetries && status.state !== 'stopped';
   return !(isLate && status.nodeProcess && !status.companions?.some((one) => one.wantedRunning && !one.nodeProcess));
 }

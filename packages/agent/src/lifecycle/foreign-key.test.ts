@@ -9,6 +9,7 @@ import { stopService } from './stop-service.ts';
 const unreadable = () => Promise.reject(new Error('Connection timed out'));
 const LOOPS = { state: 'waiting_restart', crashed: true, restarts: 1 };
 const loops = (n) => (n > 3 ? LOOPS : {});
+const cleansUp = (n) => (n > 3 ? { state: 'stopping', wantedRunning: false } : {});
 const started = async () => 'running';
 
 /** @param shows what the nth status adds to that of a script, which starts the node with a rival's key at the eighth */
@@ -43,6 +44,8 @@ describe("a script's node is stopped for its key", () => {
     ['the script fails at first', started, loops],
     ['the script has made an undo fail', unreadable, loops, { purpose: 'undo' }],
     ['the script has made start-node fail', unreadable, loops, { purpose: 'by_hand' }],
+    ['its service seems to be stopping', started, cleansUp],
+    ['a failed start is being cleaned up', unreadable, cleansUp, { purpose: 'by_hand' }],
   ])('although %s', async (_, start, shows, how) => {
     expect(await slowScript(start, shows, how)).toEqual({ result: 'key_replaced', warned: false, runs: false });
   });

@@ -12,7 +12,8 @@ const SAMPLES: Readonly<Record<string, RegExp>> = {
   'unit-kinds': /Type=notify|Type=forking$|node@main|like Cosmovisor|is a user unit|masked|warns of settings/,
   'trial-run': /shipped unit/,
   'unit-stops': /./,
-  'unit-crashes': /is enabled and (exited|was stopped$)|is disabled and was killed|never ran|lock|activating|respawn/,
+  'unit-crashes':
+    /is enabled and (exited|was stopped$)|is disabled and was killed|never ran|lock|standby|activating|respawn/,
 };
 
 const FILES: readonly (readonly [title: string, file: string])[] = [

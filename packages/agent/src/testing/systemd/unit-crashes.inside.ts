@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
+import { awaitFirstKey } from '../../lifecycle/first-key.ts';
 import { stopService } from '../../lifecycle/stop-service.ts';
 import { servicesInMemory } from '../fake/service-in-memory.ts';
 import { shell, soon, systemctl, UnitUnderTest, until } from './unit-under-test.ts';
@@ -81,6 +82,19 @@ it.each([
     await until(hasCrashed);
   },
 );
+
+it("watches a standby's key through the clean-up of each failed start", async () => {
+  const thirdTry = `ExecStartPre=/bin/sh -c 'echo >>%FOLDER%/tries; [ $$(wc -l <%FOLDER%/tries) -ge 3 ]'`;
+  unit = await UnitUnderTest.write({
+    service: `${thirdTry}\n${script(0)}\nExecStopPost=/bin/sleep 1.5\nRestart=always`,
+  });
+  const runtime = unit.adapter();
+  const service = { parts: { runtime, keys: { isStandby: () => true } } };
+  const check = async ({ mainPid }) => (mainPid === null ? 'unknown' : { pid: mainPid, key: 'AA' });
+  const wait = { purpose: 'by_hand', signal: soon(), onProgress: () => undefined };
+  const starting = runtime.start({ signal: soon(), stableMs: 200 });
+  expect(await awaitFirstKey(service, check, starting, wait)).toMatchObject({ key: 'AA' });
+});
 
 it('remembers stop-node of a failed unit after its lock is lifted', async () => {
   unit = await UnitUnderTest.write({ service: script(0) });
