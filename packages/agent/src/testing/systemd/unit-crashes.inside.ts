@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { awaitFirstKey } from '../../lifecycle/first-key.ts';
+import { type KeyWatch, ManagedService, type StartCheck } from '../../lifecycle/managed-service.ts';
 import { stopService } from '../../lifecycle/stop-service.ts';
 import { servicesInMemory } from '../fake/service-in-memory.ts';
 import { shell, soon, systemctl, UnitUnderTest, until } from './unit-under-test.ts';
@@ -89,9 +90,10 @@ it("watches a standby's key through the clean-up of each failed start", async ()
     service: `${thirdTry}\n${script(0)}\nExecStopPost=/bin/sleep 1.5\nRestart=always`,
   });
   const runtime = unit.adapter();
-  const service = { parts: { runtime, keys: { isStandby: () => true } } };
-  const check = async ({ mainPid }) => (mainPid === null ? 'unknown' : { pid: mainPid, key: 'AA' });
-  const wait = { purpose: 'by_hand', signal: soon(), onProgress: () => undefined };
+  const keys = { isStandby: () => true } as KeyWatch;
+  const service = new ManagedService({ ...servicesInMemory()(runtime).parts, keys });
+  const check: StartCheck = async ({ mainPid }) => (mainPid === null ? 'unknown' : { pid: mainPid, key: 'AA' });
+  const wait = { purpose: 'by_hand', signal: soon(), onProgress: () => undefined } as const;
   const starting = runtime.start({ signal: soon(), stableMs: 200 });
   expect(await awaitFirstKey(service, check, starting, wait)).toMatchObject({ key: 'AA' });
 });
