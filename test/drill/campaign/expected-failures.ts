@@ -18,6 +18,18 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
   },
   {
+    why: 'No incident exists for a host without a validator that is offline.',
+    faults: ['no-page'],
+    where: /partition@\w+:(?!validator)/,
+    shownBy: 'systemd,group,crashes-once,partition@swap:first,node-added@swap:first',
+  },
+  {
+    why: 'A validator whose host is offline pages only after 150 seconds.',
+    faults: ['no-page'],
+    where: /partition@\w+:validator/,
+    shownBy: 'compose,local-rollback,refuses-peers,partition@swap:validator',
+  },
+  {
     why: 'A node that crashes after its health check is healthy until its third crash, and opens only warnings.',
     faults: ['no-page'],
     sometimes: ['called-healthy'],
@@ -57,6 +69,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'A node that falls ever further behind its chain passes its check, and is healthy if its siblings lag too.',
     faults: ['called-healthy', 'passed-a-bad-release'],
+    sometimes: ['no-page'],
     where: /,lags/,
     shownBy: 'compose,replaced-fork-release,lags,full-disk@check:first,server-restored@swap:standby',
   },
@@ -79,9 +92,9 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'compose,governance-fork,old-build,failover-in-blackout@swap:standby',
   },
   {
-    why: 'The incident for a failed undo stays open after a later release has repaired the node.',
+    why: 'The incident for a failed undo or rollback stays open after the node is well again.',
     faults: ['incident-stays-open'],
-    where: /fork.*,(crashes-(at-)?once|old-build)/,
+    where: /fork.*,(crashes-(at-)?once|old-build)|^compose,rollback,/,
     shownBy: 'compose,governance-fork,crashes-once',
   },
   {

@@ -24,6 +24,7 @@ export const disturbance: Disturbance = {
       if [ -e ${COMPOSE_FILE} ]; then
         echo '    entrypoint: ${SCRIPT}' >>${COMPOSE_FILE}; docker-compose -f ${COMPOSE_FILE} up -d
       else
+        sed -i '/^ExecStart=/a ExecStartPre=/usr/bin/test ! -e ${OUTAGE}\\nExecStopPost=/bin/sleep 1' /etc/systemd/system/${unit}
         sed -i 's|=${binary}|=${SCRIPT}|' /etc/systemd/system/${unit}; systemctl daemon-reload; systemctl restart ${unit}
       fi`);
     return '';
@@ -34,7 +35,7 @@ export const disturbance: Disturbance = {
     const ends = (['rekeyed', 'impaired', 'interrupted'] as const).map((one) => run.declare(one, 'standby'));
     await standby.writeFile(WANTED, await host('validator').readFile(KEY));
     return async () => {
-      // This time the script fails at first, as if its key store were down.
+      // This time the script fails at first, as if its key store were down. systemd cleans up after each try.
       await standby.sh(`cat /srv/own >${KEY}; touch ${OUTAGE}`);
       await Promise.all([
         run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: standby }),
