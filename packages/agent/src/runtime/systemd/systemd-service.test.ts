@@ -60,7 +60,7 @@ it.each([
   await agent.release();
   expect((await agent.status()).crashed).toBe(true);
 
-  await open().stop(AbortSignal.timeout(20_000));
+  await open().stop(AbortSignal.timeout(20_000), true);
   expect(await agent.status()).toMatchObject({ crashed: false, wantedRunning: false });
 
   crashedAt = Number(process.hrtime.bigint() / 1000n);

@@ -43,7 +43,7 @@ it('an operator’s stop of a crashed container counts until its next crash', as
   const State = { Status: 'exited', Pid: 0, ExitCode: 2, Error: '', ...ranAt('2026-01-01T00:00:00Z') };
   const adapter = await adapterOf(State);
   expect((await adapter.status()).crashed).toBe(true);
-  await adapter.stop(AbortSignal.timeout(20_000));
+  await adapter.stop(AbortSignal.timeout(20_000), true);
   expect(await adapter.status()).toMatchObject({ crashed: false, wantedRunning: false });
   Object.assign(State, ranAt('2026-01-02T00:00:00Z'));
   expect((await adapter.status()).crashed).toBe(true);
