@@ -106,6 +106,7 @@ export async function reportOn(
     artifactKind: runtime.artifactKind === 'image' ? ArtifactKind.IMAGE : ArtifactKind.FILE,
     active: status.state === 'running' && status.crashed !== true,
     activating: status.activating ?? false,
+    inTransition: status.state === 'starting' || status.state === 'stopping',
     mainPid: status.mainPid ?? 0,
     mainPidStartedAt: BigInt(status.mainPidStartedAt ?? 0),
     restarts: status.restarts,

@@ -56,6 +56,14 @@ it('reports a container that waits for its restart as crashed, so that its key d
   expect(await reportOf('waiting_restart')).toMatchObject({ active: false, crashed: true });
 });
 
+it.each([
+  ['starting', true],
+  ['stopping', true],
+  ['stopped', false],
+])('says whether a service that is %s may sign without a further start', async (state, inTransition) => {
+  expect(await reportOf(state)).toMatchObject({ active: false, inTransition });
+});
+
 it('believes a node that names its key', async () => {
   const answer = { keys: { identity: 'BB', count: 1 }, localKeys: { ids: ['BB'] } };
   expect(await reported('running', { answer })).toEqual([['BB'], undefined]);

@@ -424,6 +424,7 @@ create table node_components (
   keys_loaded_at timestamp with time zone,
   staked_key text,
   staked_key_loaded_at timestamp with time zone,
+  in_transition boolean default false not null,
   constraint node_components_pkey PRIMARY KEY (node_id, binary_name),
   constraint node_components_node_id_fkey FOREIGN KEY (node_id) REFERENCES nodes(id) ON DELETE CASCADE,
   constraint node_components_artifact_kind_check CHECK (((artifact_kind)::text = ANY ((ARRAY['file'::character varying, 'image'::character varying])::text[]))),

@@ -76,6 +76,18 @@ it('does not take a signer for stopped while its runtime cannot be read', async 
   await eventually(() => expect(old.rules()).toMatchObject({ bans: [{ ...ban, holderRuns: false }], checkedKeys: [] }));
 });
 
+it.each([
+  ['waits for its start, or cleans up after one', { inTransition: true }],
+  ['runs a start command, under an older agent', { activating: true }],
+  ['has not yet obeyed its stop, under an older agent', { mainPid: 77 }],
+])('does not take a signer for stopped while it %s', async (_, fields) => {
+  const { old, standby, ban } = await failover(['AA']);
+  await old.report(asking('AA'));
+  await standby.report({ ...down(false), ...fields });
+  await old.nextRules();
+  expect(old.rules()).toMatchObject({ bans: [ban], checkedKeys: [] });
+});
+
 it('does not call a signer stopped while its runtime cannot be read', async () => {
   const { standby } = await failover(['AA']);
   const turns = { standing: 'active', turns: 'SSS', lastTurn: 3n, currentTurn: 4n };
@@ -170,6 +182,7 @@ it.each([
 it.each([
   ['has been silent since the validator last signed', 0, null, []],
   ['runs, and does not name its key yet', 0, componentReport({}), []],
+  ['is starting', 0, { ...down(false), inTransition: true }, []],
   ['cannot be read', 0, UNREADABLE, []],
   ['runs with its own key', 0, signing(['BB']), ['AA']],
   ['is stopped', 0, down(false), ['AA']],

@@ -54,7 +54,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
     insert into node_components as old (node_id, binary_name, runtime_type, artifact_kind, active, main_pid, checkpoints,
            main_pid_started_at, restarts, running_checksum, installed_checksum, reported_version, config_checksums,
            crashed, other_instances, health_error, halt_height, halt_plan, health, local_keys, fork_schedule, host_changes,
-           image, staked_key, staked_key_loaded_at, keys_loaded_at)
+           image, in_transition, staked_key, staked_key_loaded_at, keys_loaded_at)
     select c.*, now() - (report->>'keys_loaded_ms_ago')::float8 * interval '1 ms'
       from jsonb_array_elements(${storableJson([...latest.values()])}::jsonb) as report,
            jsonb_to_record(report) as c(node_id uuid,
@@ -62,7 +62,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
            main_pid_started_at bigint, restarts int, running_checksum text, installed_checksum text,
            reported_version text, config_checksums jsonb, crashed bool, other_instances text[], health_error text,
            halt_height bigint, halt_plan text, health text, local_keys text[], fork_schedule jsonb, host_changes text[],
-           image text, staked_key text, staked_key_loaded_at timestamptz)
+           image text, in_transition bool, staked_key text, staked_key_loaded_at timestamptz)
      order by c.node_id, c.binary_name
     on conflict (node_id, binary_name) do update set
       runtime_type = excluded.runtime_type, artifact_kind = excluded.artifact_kind, active = excluded.active,
@@ -86,7 +86,7 @@ export async function upsertComponents(tx: Db, reports: readonly NodeComponents[
         else (array_fill(now(), array[least(excluded.restarts - old.restarts, ${RESTARTS_KEPT})])
               || old.restart_times)[1:${RESTARTS_KEPT}]
       end,
-      checkpoints = excluded.checkpoints, host_changes = excluded.host_changes,
+      checkpoints = excluded.checkpoints, host_changes = excluded.host_changes, in_transition = excluded.in_transition,
       -- An upgrade may pin the image by its digest alone. The earlier tag still shows how tags are spelled.
       image = case when starts_with(old.image, split_part(excluded.image, '@', 1) || ':') then old.image
                    else excluded.image end,
@@ -135,6 +135,7 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     config_checksums: report.configChecksums,
     checkpoints: checkpointViews(report),
     crashed: report.crashed,
+    in_transition: isInTransition(report),
     image: storableText(report.image, 400) || null,
     host_changes: report.hostChanges.slice(0, 20).map((text) => storableText(text, 1000)),
     other_instances: report.otherInstances.slice(0, 20).map((name) => storableText(name, 200)),
@@ -151,6 +152,11 @@ function componentRow(nodeId: string, report: ComponentReport, judged?: Componen
     halt_plan: storableText(report.haltNotice?.planName ?? '', 200) || null,
     fork_schedule: storedForkReport(report.forkSchedule),
   };
+}
+
+/** Agents before 0.4.0 show a start or a stop only by its processes. */
+function isInTransition({ inTransition, activating, active, crashed, mainPid }: ComponentReport): boolean {
+  return !active && !crashed && (inTransition || activating || mainPid !== 0);
 }
 
 /** A node that was started with its keys has taken them over, even if it never gets to name them. */

@@ -42,13 +42,14 @@ export const IS_IN_CHECK = sql`exists (
 /** Its runtime does not answer, so it may well run. */
 export const IS_UNREADABLE = sql`coalesce(starts_with(c.health_error, ${UNREADABLE}), false)`;
 
+export const MAY_RUN = sql`(c.active or c.in_transition or ${IS_UNREADABLE})`;
+
 /** Every component of these nodes, by node id and name. */
 export async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
   const { rows } = await sql<KeyHolder>`
     select n.id as "nodeId", n.name, c.binary_name as "binaryName",
            case when c.keys_loaded_at = c.updated_at then 'loaded'
-                when c.active or ${IS_UNREADABLE}
-                  or n.state = 'maintenance' and (c.crashed or not ${IS_IN_CHECK}) then 'starting'
+                when ${MAY_RUN} or n.state = 'maintenance' and (c.crashed or not ${IS_IN_CHECK}) then 'starting'
                 when c.crashed then 'crashed' else 'stopped' end as state,
            c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000})
              and not ${IS_UNREADABLE} as "isReporting",

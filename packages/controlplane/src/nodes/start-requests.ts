@@ -1,7 +1,7 @@
 import { isKeyFree, type KeyRequest, mayHaveKeyUnseen, type Neighbour } from '@hoodcloud/domain/guards/start-ban';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { IS_UNREADABLE, type SharedKeys } from './shared-keys.ts';
+import { MAY_RUN, type SharedKeys } from './shared-keys.ts';
 
 /** A component whose agent asks whether its key is unused. */
 export interface StartRequest extends KeyRequest {
@@ -32,7 +32,7 @@ export async function loadStartRequests(db: Db): Promise<StartRequest[]> {
         select (extract(epoch from max(c.keys_loaded_at) filter (where a.key = any(c.local_keys))) * 1000)::float8 as "keySeenAt",
                coalesce(jsonb_agg(jsonb_build_object(
                  'reportedAt', extract(epoch from c.updated_at) * 1000,
-                 'withholdsKeys', coalesce(cardinality(c.local_keys), 0) > 0 and (c.active or ${IS_UNREADABLE})
+                 'withholdsKeys', coalesce(cardinality(c.local_keys), 0) > 0 and ${MAY_RUN}
                                     and c.keys_loaded_at is distinct from c.updated_at
                )) filter (where n.id <> a.node_id), '[]') as neighbours
           from nodes n join node_components c on c.node_id = n.id

@@ -34,7 +34,7 @@ export interface KeyHolder {
   readonly nodeId: string;
   readonly name: string;
   readonly binaryName: string;
-  /** `loaded`: its running process names its keys. `starting`: it runs without doing so, or is being upgraded. */
+  /** `loaded`: its running process names its keys. `starting`: it runs without doing so, starts, stops or is being upgraded. */
   readonly state: 'loaded' | 'starting' | 'crashed' | 'stopped';
   /** False if `state` is only the last that was heard. */
   readonly isReporting: boolean;

@@ -322,6 +322,7 @@ export interface NodeComponentsTable {
   keys_loaded_at: Date | null;
   staked_key: string | null;
   staked_key_loaded_at: Date | null;
+  in_transition: Generated<boolean>;
 }
 
 export interface NodeConfigStateTable {

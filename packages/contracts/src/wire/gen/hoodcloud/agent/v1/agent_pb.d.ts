@@ -1445,6 +1445,13 @@ export declare type ComponentReport = Message<"hoodcloud.agent.v1.ComponentRepor
    * @generated from field: optional uint64 started_with_keys_ms_ago = 119;
    */
   startedWithKeysMsAgo?: bigint | undefined;
+
+  /**
+   * The service is starting or stopping, so it may sign although it is not `active`. Agents before 0.4.0 never send it.
+   *
+   * @generated from field: bool in_transition = 120;
+   */
+  inTransition: boolean;
 };
 
 /**
