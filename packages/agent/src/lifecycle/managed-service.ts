@@ -183,7 +183,7 @@ export class ManagedService {
   /** The intent immediately before a start. */
   async current(): Promise<RunIntent> {
     const isFresh = Math.abs(this.parts.now() - this.#observedAtMs) < FRESH_MS;
-    return isFresh ? this.stored() : (await this.observe()).intent;
+    return isFresh && (await this.shouldRun()) ? this.stored() : (await this.observe()).intent;
   }
 
   /** This shows whether the node has taken its key over without the control plane seeing it. */
@@ -196,7 +196,9 @@ export class ManagedService {
   async #interpret(status: RuntimeStatus, intent: RunIntent, hasFailed: boolean): Promise<ServiceObservation> {
     const { runtime } = this.parts;
     const isEnabled = status.autostart && status.autostart === 'enabled';
-    const state = stateOf(status);
+    // Docker has told its operator that it runs, and it may be a standby that has just taken over.
+    const isWanted = status.wasStartedInHold && !shouldRun(intent) && this.ban === null;
+    const state = isWanted ? 'up' : stateOf(status);
     const isNewStop = state === 'stopped' && intent.state === 'run';
     if (isNewStop && runtime.runtimeType === 'systemd' && (await isShuttingDown())) return { state: 'unclear' };
     // The other units of a release are judged one by one when they are stopped.

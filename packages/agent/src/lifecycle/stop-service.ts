@@ -64,7 +64,14 @@ export async function endEachUntil(
   }
 }
 
-async function recordStop(service: ManagedService, { purpose, ifDown, holds }: Stop): Promise<void> {
+/** An attempt must start a stopped node after all if its runtime has had to cut somebody's start short. */
+export function followStartsInHold(service: ManagedService): void {
+  service.parts.runtime.onStartInHold?.(async () => {
+    if (!(await service.shouldRun())) await recordStop(service, { purpose: 'undo' });
+  });
+}
+
+async function recordStop(service: ManagedService, { purpose, ifDown, holds }: Omit<Stop, 'signal'>): Promise<void> {
   if (purpose === 'ban') return service.setFenced(true);
   if (purpose === 'by_hand') {
     await endKeyCheck(service);

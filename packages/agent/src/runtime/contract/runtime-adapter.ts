@@ -79,6 +79,11 @@ export interface RuntimeAdapter {
    * @param purpose `ban`: no start of the agent will follow, so a start that the marker blocks must fail with an error
    */
   hold(purpose?: 'ban'): Promise<void>;
+  /**
+   * For a runtime whose hold cannot refuse a start, and which stops such a service again to change its files. Sets what
+   * is called before that stop.
+   */
+  onStartInHold?(listener: () => Promise<void>): void;
   /** Removes the marker, just before a deliberate start. Idempotent. */
   release(): Promise<void>;
 
@@ -198,6 +203,8 @@ export interface RuntimeStatus {
   readonly mainPid: number | null;
   /** The marker of `hold()` exists, so the service can't start automatically. */
   readonly held: boolean;
+  /** It runs because somebody has started it in spite of the hold. */
+  readonly wasStartedInHold?: boolean;
   /** Clock ticks since boot, /proc/<pid>/stat field 22. With the pid, it identifies a process uniquely. */
   readonly mainPidStartedAt: number | null;
   /** For a process on another machine, whose pid and ticks only identify it: milliseconds since the epoch. */

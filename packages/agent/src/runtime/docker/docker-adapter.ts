@@ -196,6 +196,10 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     return this.#service.waitUntilGone(signal);
   }
 
+  onStartInHold(listener: () => Promise<void>): void {
+    this.#service.onStartInHold = listener;
+  }
+
   hold(): Promise<void> {
     return this.#service.hold();
   }

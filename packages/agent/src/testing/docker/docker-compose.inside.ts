@@ -2,8 +2,10 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import type { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { rulesFile } from '../../lifecycle/state-file.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
+import { DockerApi } from '../../runtime/docker/api/docker-api.ts';
 import { sh } from './test-agent.ts';
 import { differencesFrom, docker, startRegistry } from './test-container.ts';
 import { NODE, nodeImage, TestNode } from './test-node.ts';
@@ -51,6 +53,26 @@ async function expectOnly({ checksum }: WantedArtifact, lastStart: string): Prom
   await expect.poll(async () => (await node.starts()).at(-1), { timeout: 30_000 }).toBe(lastStart);
 }
 
+/** Starts the container once, at the last moment before the agent asks Docker to remove it. */
+function startBeforeRemoval() {
+  const { call } = DockerApi.prototype;
+  const spy = vi.spyOn(DockerApi.prototype, 'call').mockImplementation(async function (this: DockerApi, ...args) {
+    if (args[0] === `remove the container ${NODE}`) {
+      spy.mockRestore();
+      await startByHand();
+    }
+    return call.apply(this, args);
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
+/** The test's node ignores a stop until it has noted its start. */
+async function startByHand(): Promise<void> {
+  const { length } = await node.starts();
+  await sh(`docker start ${NODE}`);
+  await expect.poll(() => node.starts(), { timeout: 30_000 }).toHaveLength(length + 1);
+}
+
 describe('a node of a Compose project', () => {
   it('has one container after an upgrade and after a rollback, whatever is started', async () => {
     const startEverything = async () => {
@@ -73,6 +95,39 @@ describe('a node of a Compose project', () => {
     const atUndo = { 'after-undo:start_node': start, 'after-undo:write_configs': start };
     expect(await node.agent.compensate(v2, { at: atUndo })).toMatchObject(ROLLED_BACK);
     await expectOnly(v1, 'v1 old');
+  });
+
+  it('was stopped, and runs after its operator has started it just before its removal', async () => {
+    await compose('stop');
+    startBeforeRemoval();
+    expect(await node.agent.upgrade(v2)).toMatchObject({ ...COMPLETED, leftStopped: false });
+    await expectOnly(v2, 'v2 old');
+    await compose('stop');
+    startBeforeRemoval();
+    expect(await node.agent.compensate(v2)).toMatchObject({ ...ROLLED_BACK, leftStopped: false });
+    await expectOnly(v1, 'v1 old');
+  });
+
+  it.each(['after:stop_node', 'after:install_artifact', 'before:start_node'])(
+    'was stopped, and runs after its operator has started it %s',
+    async (point) => {
+      await compose('stop');
+      const result = await node.agent.upgrade(v2, { at: { [point]: startByHand }, payload: newConfig() });
+      expect(result).toMatchObject({ ...COMPLETED, leftStopped: false });
+      await expectOnly(v2, 'v2 new');
+    },
+  );
+
+  it('was stopped, and is not started again while another node has its key', async () => {
+    await compose('stop');
+    const banAndStart = async () => {
+      const bans = [{ binaryName: NODE, holder: 'standby', holderRuns: true }];
+      await rulesFile(join(node.folder, 'state')).write({ validator: true, bans });
+      await startByHand();
+    };
+    const result = await node.agent.upgrade(v2, { at: { 'after:stop_node': banAndStart } });
+    expect(result).toMatchObject({ ...COMPLETED, leftStopped: true });
+    expect(await node.containers()).toEqual([`${NODE} created`]);
   });
 
   it('is upgraded although it is taken down or pruned between the stop and the start', async () => {

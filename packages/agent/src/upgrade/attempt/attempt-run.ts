@@ -7,6 +7,7 @@ import type { FaultPoint } from '../../host/fault-point.ts';
 import { makeListable } from '../../host/listable-directory.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
+import { followStartsInHold } from '../../lifecycle/stop-service.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { errorLines } from '../../runtime/service/error-line.ts';
 import { dependsOnDataDir } from '../actions/checkpoint-actions.ts';
@@ -101,9 +102,11 @@ export async function paramsOfAttempt(
   const backups = await listBackups(backupRoot(backupHomeOf(component)));
   const putBack = await restoredLocally(store, record);
   const dataDir = component.runtime.isDataRemote ? null : component.dataDir;
+  const service = serviceOf(environment, component);
+  followStartsInHold(service);
   return {
     runtime: component.runtime,
-    service: serviceOf(environment, component),
+    service,
     ifDown: record.undoes === undefined ? request.ifDown : 'named', // a local rollback shows the start in its preview
     doubleSignCheck: component.doubleSignCheck,
     probes: component.probes,

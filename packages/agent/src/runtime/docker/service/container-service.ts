@@ -40,6 +40,7 @@ interface ServiceParts {
 /** Starts, stops, holds and watches the container with a given name. The adapter handles the images. */
 export class ContainerService {
   readonly name: string;
+  onStartInHold: (() => Promise<void>) | undefined;
   readonly #parts: ServiceParts;
   /** Our pending stop request, until the container exits. */
   #stopping: Promise<unknown> | null = null;
@@ -51,7 +52,8 @@ export class ContainerService {
 
   /** @param checksumOf returns the digest of a container's image */
   async status(checksumOf: (view: ContainerView) => Promise<string | null>): Promise<RuntimeStatus> {
-    const { view, record, main, state } = await this.#look();
+    const sample = await this.#look();
+    const { view, record, main, state } = sample;
     const installedChecksum = view === null ? null : await checksumOf(view);
     const alive = view !== null && (state === 'running' || state === 'stopping');
     const held = isHeld(record, view);
@@ -69,6 +71,7 @@ export class ContainerService {
       otherInstances: await this.#parts.instances.duplicates(view),
       ...(healthCheck !== undefined && { healthCheck }),
       held,
+      ...(held && isNewStart(sample) && { wasStartedInHold: true }),
       mainPid: alive ? view.State.Pid : null,
       mainPidStartedAt: alive ? (main?.startedAt ?? null) : null,
       restarts: view?.RestartCount ?? 0,
@@ -102,11 +105,16 @@ export class ContainerService {
     await this.#parts.hold.release((await this.#look()).view);
   }
 
-  /** Stops a container that somebody started, or that Compose created, while the node is held. */
-  async stopIfStarted(signal: AbortSignal): Promise<void> {
-    if ((await this.#parts.record.read()).heldPolicy === null || (await this.#look()).state === 'stopped') return;
+  /**
+   * Stops a container that somebody started, or that Compose created, while the node is held.
+   * @returns whether there was one
+   */
+  async stopIfStarted(signal: AbortSignal): Promise<boolean> {
+    if ((await this.#parts.record.read()).heldPolicy === null || (await this.#look()).state === 'stopped') return false;
+    await this.onStartInHold?.();
     await this.hold();
     await this.stop(signal);
+    return true;
   }
 
   async start(options: StartOptions): Promise<void> {
@@ -271,6 +279,12 @@ export class ContainerService {
 /** The record alone is not enough: after a crash during `take`, the restart policy may still be active. */
 function isHeld(record: ServiceRecord, view: ContainerView | null): boolean {
   return record.heldPolicy !== null && (view === null || isNo(policyOf(view)));
+}
+
+/** The hold notes the process that it finds, and Docker counts the restarts that its policy makes. */
+function isNewStart({ view, record, main, state }: StatusSample): boolean {
+  if (state !== 'running' || main === null || view?.RestartCount !== 0) return false;
+  return !record.processes.some((known) => isSameProcess(known, main));
 }
 
 function runOf({ Id, State }: ContainerView): ServiceRecord['askedToStop'] {

@@ -1,5 +1,7 @@
 import { basename } from 'node:path';
+import { describeError } from '../../../errors/agent-error.ts';
 import type { DockerApi } from '../api/docker-api.ts';
+import { hasStatus } from '../api/docker-error.ts';
 import { type KeptBackup, readableBackup, withArgs } from '../backup/container-backup.ts';
 import { carryLayer, lacksLayer } from '../backup/saved-layer.ts';
 import { hasLostNetwork } from '../backup/saved-networks.ts';
@@ -56,22 +58,38 @@ export class ContainerInstaller {
       heldPolicy: heldPolicy ?? policyOf(kept.backup.container),
       source: { backupDir: kept.dir, image, args },
     });
-    await swap.install({ ...kept, backup: withArgs(kept.backup, args) }, image, signal);
+    await this.#despiteStarts(signal, () =>
+      swap.install({ ...kept, backup: withArgs(kept.backup, args) }, image, signal),
+    );
   }
 
   async restore(kept: KeptBackup, signal: AbortSignal): Promise<void> {
     const { record, service, swap } = this.#parts;
     await this.noteBackup(kept);
-    await swap.restore(kept, signal, async () => {
+    const stop = async (): Promise<void> => {
+      await service.stopIfStarted(signal);
       await service.hold();
       await service.stop(signal);
       await record.change({ heldPolicy: policyOf(kept.backup.container) });
-    });
+    };
+    await this.#despiteStarts(signal, () => swap.restore(kept, signal, stop));
+  }
+
+  /** Docker refuses to remove a container that was started a moment ago. */
+  async #despiteStarts(signal: AbortSignal, replace: () => Promise<void>): Promise<void> {
+    for (;;) {
+      try {
+        return await replace();
+      } catch (error) {
+        const mayRun = hasStatus(error, 409) || describeError(error).code === 'fence_violated';
+        if (!mayRun || signal.aborted || !(await this.#parts.service.stopIfStarted(signal))) throw error;
+      }
+    }
   }
 
   /** Called after a config change, because a container that someone started during the hold read the old file. */
-  stopIfStartedEarly(): Promise<void> {
-    return this.#parts.service.stopIfStarted(AbortSignal.timeout(UNSIGNALLED_MS));
+  async stopIfStartedEarly(): Promise<void> {
+    await this.#parts.service.stopIfStarted(AbortSignal.timeout(UNSIGNALLED_MS));
   }
 
   /** A held container is stopped, so `prune` and `compose down` remove it, or its network. */
