@@ -57,7 +57,12 @@ export class Installation {
     this.#ports = await lastingPorts();
     this.plane = new DevPlane(this.#releaseProgram, this.#dataDir, this.#ports);
     const cli = join(this.#folder, 'hoodctl.mjs');
-    await Promise.all([bundle(root, 'cli', cli), bundle(root, 'agent', this.#agent), this.plane.start()]);
+    // These releases exit if Temporal does during their start. Today's code gets no second try.
+    const starting = this.plane.start().catch((error: unknown) => {
+      console.warn(`Release ${release} is started again. ${error}`);
+      return this.plane.stop().then(() => this.plane.start());
+    });
+    await Promise.all([bundle(root, 'cli', cli), bundle(root, 'agent', this.#agent), starting]);
     this.hoodctl = new PatientHoodctl([process.execPath, cli], {
       url: this.plane.state.url,
       apiKey: this.plane.state.api_key,

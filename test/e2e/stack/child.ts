@@ -35,8 +35,9 @@ export class Child {
     return readFileSync(this.#logFile, 'utf8');
   }
 
+  /** Quoted, because vitest would take a stack in it for the test's own, fail to map it, and lose the error. */
   logTail(): string {
-    return this.log().trimEnd().split('\n').slice(-LOG_LINES).join('\n');
+    return this.log().trimEnd().split('\n').slice(-LOG_LINES).join('\n').replace(/^/gm, '| ');
   }
 
   start(): void {

@@ -18,7 +18,7 @@ import {
   writeState,
 } from '../embedded/data-directory.ts';
 import { PostgresServer } from '../embedded/postgres-server.ts';
-import { type Restartable, supervise } from '../embedded/supervise.ts';
+import { type Restartable, type Supervised, supervise } from '../embedded/supervise.ts';
 import { TemporalServer } from '../embedded/temporal-server.ts';
 import type { Logger } from '../feature/feature.ts';
 import { ProblemError } from '../http/problem-error.ts';
@@ -99,7 +99,9 @@ async function startAll(machine: SingleMachine, later: Later): Promise<Promise<n
     later(() => role.stop());
     return role;
   };
-  const worker = await start(startWorkerRole(parts, join(dataDir, 'cache')));
+  const startWorker = (): Promise<RunningRole> => startWorkerRole(parts, join(dataDir, 'cache'));
+  // Temporal answers before all of its services have started, and exits if one of them cannot.
+  const worker = await start(stores.temporal?.despiteRestarts(startWorker) ?? startWorker());
   const reconciler = await start(startReconcilerRole(parts));
   const gateway = await start(startGatewayRole(parts));
   const api = await start(startApiRole(parts));
@@ -122,6 +124,7 @@ async function startAll(machine: SingleMachine, later: Later): Promise<Promise<n
 interface Stores {
   /** The machine's settings, with the addresses of the servers that were started. */
   readonly settings: NodeJS.ProcessEnv;
+  readonly temporal?: Supervised;
   readonly temporalUi: string;
   readonly failures: readonly Promise<never>[];
 }
@@ -130,10 +133,11 @@ async function startStores(machine: SingleMachine, later: Later): Promise<Stores
   const { dataDir, temporalUiPort: uiPort, log } = machine;
   const settings = { ...machine.settings };
   const failures: Promise<never>[] = [];
-  const keepRunning = (name: string, server: Restartable): void => {
-    const { failed, stop } = supervise(name, server, log);
-    failures.push(failed);
-    later(stop);
+  const keepRunning = (name: string, server: Restartable): Supervised => {
+    const supervised = supervise(name, server, log);
+    failures.push(supervised.failed);
+    later(supervised.stop);
+    return supervised;
   };
   if (!settings.DATABASE_URL) {
     const postgres = await PostgresServer.start({ folder: postgresFolder(dataDir), durable: true });
@@ -144,12 +148,12 @@ async function startStores(machine: SingleMachine, later: Later): Promise<Stores
   }
   if (settings.TEMPORAL_ADDRESS) return { settings, temporalUi: '', failures };
   const folder = temporalFolder(dataDir);
-  const temporal = await TemporalServer.start({ folder, durable: true, ...(uiPort !== null && { uiPort }) });
-  keepRunning('Temporal', temporal);
+  const server = await TemporalServer.start({ folder, durable: true, ...(uiPort !== null && { uiPort }) });
+  const temporal = keepRunning('Temporal', server);
   // Temporal's own CLI reads these variables too, so a shell may have them set for another cluster.
   for (const name of Object.keys(settings)) if (/^TEMPORAL_(TLS|API_KEY|NAMESPACE)/.test(name)) delete settings[name];
-  settings.TEMPORAL_ADDRESS = temporal.address;
-  return { settings, temporalUi: uiPort === null ? '' : `http://127.0.0.1:${uiPort}`, failures };
+  settings.TEMPORAL_ADDRESS = server.address;
+  return { settings, temporal, temporalUi: uiPort === null ? '' : `http://127.0.0.1:${uiPort}`, failures };
 }
 
 async function migrateTo(databaseUrl: string): Promise<void> {

@@ -35,3 +35,14 @@ it('gives up on a server that keeps failing, and says why', async () => {
   await expect(failed).rejects.toThrow('Trial still fails after 3 restarts. the disk is full');
   await stop();
 });
+
+it('repeats work that fails because the server has exited, and no other', async () => {
+  const server = scripted('exec sleep 600', 'exec sleep 600');
+  const { despiteRestarts, stop } = supervise('Trial', server, log, [0, 0]);
+  const refused = () => Promise.reject(new Error('connection refused'));
+  const crash = () => server.stop().then(refused);
+  await expect(despiteRestarts(refused)).rejects.toThrow('connection refused');
+  expect(await despiteRestarts(async () => (server.started.length === 1 ? crash() : 'done'))).toBe('done');
+  await expect(despiteRestarts(crash)).rejects.toThrow('Trial still fails');
+  await stop();
+});
