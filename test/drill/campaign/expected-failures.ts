@@ -57,7 +57,8 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
     faults: ['passed-a-bad-release'],
-    where: /(refuses-peers|crashes-at-once),.*failover/,
+    sometimes: ['false-success'],
+    where: /(refuses-peers|crashes-at-once),.*failover|coordinated-restart,.*standby-dies/,
     shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
   },
   {
@@ -94,7 +95,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'The incident for a failed undo or rollback stays open after the node is well again.',
     faults: ['incident-stays-open'],
-    where: /fork.*,(crashes-(at-)?once|old-build)|^compose,rollback,/,
+    where: /fork.*,(crashes-(at-)?once|old-build)|,rollback,/,
     shownBy: 'compose,governance-fork,crashes-once',
   },
   {

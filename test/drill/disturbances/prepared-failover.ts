@@ -20,13 +20,15 @@ export const disturbance: Disturbance = {
     const inUnit = `printf '[Service]\\nExecStartPre=+/bin/${COPY}\\n' >${DROP_IN}; systemctl daemon-reload`;
     await standby.sh(`cp ${KEY} /srv/own; if systemctl -q is-active forkd; then ${inUnit}; else ${COPY}; fi`);
     return async () => {
+      // A release that ignores its key file may start with the validator's, and must not run while that is replaced.
+      const stop = run.latest.nodes.standby?.process === null ? runtime.stop : 'true';
       const { exitCode } = await run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: standby });
       await run.wait(10);
       await standby.sh(`rm -f ${DROP_IN}; systemctl daemon-reload`);
       // A validator that keeps crashing has left its key free, and the failover then stands.
       if (exitCode === 0 && run.latest.nodes.standby?.loadedKey === validatorKey)
         await retireValidator(run, runtime.stop);
-      else await standby.sh(`cat /srv/own >${KEY}; sleep 15; ${runtime.start}`);
+      else await standby.sh(`${stop}; cat /srv/own >${KEY}; sleep 15; ${runtime.start}`);
       await run.sees(60, ({ said }) => said?.nodes.standby?.state === 'healthy');
       for (const end of ends) end();
     };
