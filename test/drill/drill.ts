@@ -2,7 +2,8 @@ import { mkdirSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Agenda, Campaign, worthRepeating } from './campaign/campaign.ts';
+import { unfixed, worthRepeating } from './campaign/after-fixes.ts';
+import { type Agenda, Campaign } from './campaign/campaign.ts';
 import { loadCatalog, scenarioNamed } from './campaign/catalog.ts';
 import { EXPECTED_FAILURES } from './campaign/expected-failures.ts';
 import { fixPackage } from './campaign/package.ts';
@@ -41,7 +42,7 @@ async function drill(): Promise<number> {
   const chosen = [
     ...positionals.map((name) => nameOf(scenarioNamed(name, catalog))),
     ...(calm ? calmScenarios(catalog).map(nameOf) : []),
-    ...(repeat ? worthRepeating(resultsIn(repeat).all, seed) : []),
+    ...(repeat ? worthRepeating(resultsIn(repeat).all, expected, seed) : []),
   ];
   if (repeat && chosen.length === 0) throw new Error(`--repeat: ${repeat} holds no run that counted.`);
   const explores = chosen.length === 0;
@@ -65,7 +66,9 @@ async function drill(): Promise<number> {
   };
   // A property or the list of expected failures may have changed since.
   if (kind !== 'named') for (const saved of historiesIn(folder)) judged(...saved);
-  const campaign = new Campaign(catalog, agenda, kind === 'named' ? [] : results.all);
+  // Named scenarios are played again whatever their earlier results.
+  const earlier = kind === 'named' ? results.all.length : 0;
+  const campaign = new Campaign(catalog, agenda, results.all.slice(earlier));
   for (const verdict of campaign.verdicts) show(verdict);
 
   const forkd = await loadForkd();
@@ -86,7 +89,9 @@ async function drill(): Promise<number> {
   console.log(
     ['', ...summaryOf(verdicts), `Scenarios and pairs without a run that counted: ${uncovered.length}.`].join('\n'),
   );
-  return verdicts.some(({ result }) => result === 'failed') ? 1 : uncovered.length > 0 ? 3 : 0;
+  const failed = unfixed(results.all.slice(earlier));
+  for (const scenario of failed) console.log(`Not fixed: ${scenario}`);
+  return failed.length > 0 ? 1 : uncovered.length > 0 ? 3 : 0;
 }
 
 // The labs remove their hosts at the exit, which a signal without a listener would skip.

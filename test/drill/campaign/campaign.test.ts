@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { PROPERTIES } from '../properties/judge.ts';
 import { nameOf } from '../run/scenario.ts';
-import { Campaign, worthRepeating } from './campaign.ts';
+import { Campaign } from './campaign.ts';
 import { loadCatalog, scenarioNamed } from './catalog.ts';
 import { EXPECTED_FAILURES } from './expected-failures.ts';
 import { allPairs, nextScenario, pairsOf } from './plan.ts';
@@ -56,12 +56,6 @@ it('leaves the pair of a release open that has not reached its node', () => {
   const scenario = 'systemd,patch,loses-key,cancel@check:first';
   const { uncovered } = exploring('1', [{ scenario, result: 'passed', missedRelease: true }]);
   expect(allPairs(catalog).filter((pair) => !uncovered.includes(pair))).toEqual(['patch cancel']);
-});
-
-it('repeats what failed and a fifth of the rest', () => {
-  const passed = Array.from({ length: 10 }, (_, index) => ({ scenario: `${index}`, result: 'passed', faults: [] }));
-  const again = worthRepeating([...passed, { scenario: 'bad', result: 'failed', faults: ['no-page'] }], '1');
-  expect([again[0], again.length]).toEqual(['bad', 3]);
 });
 
 it('reads the name of any scenario back', () => {

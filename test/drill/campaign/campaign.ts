@@ -1,6 +1,6 @@
 import { type Catalog, nameOf, type Scenario } from '../run/scenario.ts';
 import { scenarioNamed } from './catalog.ts';
-import { allPairs, nextScenario, pairsOf, shuffled } from './plan.ts';
+import { allPairs, nextScenario, pairsOf } from './plan.ts';
 import type { Verdict } from './verdict.ts';
 
 /** What has not counted this often is left open, so that it cannot take the whole campaign. */
@@ -65,14 +65,4 @@ export class Campaign {
     const tried = this.verdicts.flatMap(({ scenario }) => coveredBy(scenario));
     return wanted.filter((one) => !covered.has(one) && tried.filter((each) => each === one).length < MOST_TRIES);
   }
-}
-
-/** After fixes: the scenarios that showed a fault, and a fifth of those that passed. */
-export function worthRepeating(verdicts: readonly Verdict[], seed: string): string[] {
-  const names = (some: readonly Verdict[]): Set<string> => new Set(some.map(({ scenario }) => scenario));
-  const passed = shuffled(names(verdicts.filter(({ result }) => result === 'passed')), seed);
-  return [
-    ...names(verdicts.filter(({ faults }) => faults.length > 0)),
-    ...passed.slice(0, Math.ceil(passed.length / 5)),
-  ];
 }

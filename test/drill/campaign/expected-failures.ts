@@ -10,6 +10,10 @@ export interface ExpectedFailure {
   readonly shownBy: string;
 }
 
+export function excuses(expected: readonly ExpectedFailure[], scenario: string, fault: string): boolean {
+  return expected.some((one) => [...one.faults, ...(one.sometimes ?? [])].includes(fault) && one.where.test(scenario));
+}
+
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'No incident exists for a halted chain.',

@@ -1,7 +1,7 @@
 import type { History } from '../history/history.ts';
 import { judge, type Violation } from '../properties/judge.ts';
 import { timeline } from '../properties/timeline.ts';
-import type { ExpectedFailure } from './expected-failures.ts';
+import { type ExpectedFailure, excuses } from './expected-failures.ts';
 import { wasReleaseMet } from './release-met.ts';
 
 export const RESULTS = ['passed', 'failed', 'failed as expected', 'did not count'] as const;
@@ -25,8 +25,7 @@ export function verdictOf(history: History, expected: readonly ExpectedFailure[]
     const seen = faults.length > 0 ? [`Seen all the same: ${faults.join(', ')}.`] : [];
     return { scenario, missedRelease, result: 'did not count', faults: [], lines: [spoiled, ...seen] };
   }
-  const isExpected = (fault: string): boolean =>
-    expected.some((one) => [...one.faults, ...(one.sometimes ?? [])].includes(fault) && one.where.test(scenario));
+  const isExpected = (fault: string): boolean => excuses(expected, scenario, fault);
   const gone = expected
     .filter(({ shownBy }) => shownBy === scenario)
     .flatMap(({ why, ...one }) =>
