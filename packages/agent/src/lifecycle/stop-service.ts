@@ -33,10 +33,12 @@ export async function stopService(service: ManagedService, stop: Stop): Promise<
   await recordStop(service, stop);
   // The script of the start that has failed may still be at work.
   const check = purpose === 'undo' && keys?.isStandby?.() ? keys.startCheck?.() : null;
-  if (purpose !== 'by_hand' || stop.holds) await runtime.hold();
+  const holds = purpose !== 'by_hand' || stop.holds;
+  if (holds) await runtime.hold();
   const stopping = runtime.stop(signal, purpose === 'by_hand');
   await (check ? endEachUntil(service, check, stopping) : stopping);
-  if (purpose === 'ban') await runtime.hold(purpose);
+  // A start that is skipped in silence would make an operator think that their standby has taken over.
+  if (purpose === 'ban' || (holds && !(await service.shouldRun()))) await runtime.hold('ban');
   // Again, because the agent may have seen it running in between.
   if (purpose === 'by_hand') await service.set('stopped');
 }

@@ -78,10 +78,10 @@ export class UnitGroup {
   }
 
   /** The own unit is last here and in `release`, so that its hold shows whether an interrupted call had finished. */
-  async hold(): Promise<void> {
+  async hold(purpose?: 'ban'): Promise<void> {
     for (const service of [...this.#others, this.#own]) {
       await remember(service);
-      await service.hold();
+      await service.hold(purpose);
     }
   }
 

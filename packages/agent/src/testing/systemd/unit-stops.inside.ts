@@ -3,7 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { isAlive } from '../../host/process-table.ts';
+import { stopService } from '../../lifecycle/stop-service.ts';
 import { Systemctl } from '../../runtime/systemd/systemctl.ts';
+import { servicesInMemory } from '../fake/service-in-memory.ts';
 import { shell, soon, systemctl, UnitUnderTest, until } from './unit-under-test.ts';
 import { WatchedSystemctl } from './watched-systemctl.ts';
 
@@ -103,6 +105,18 @@ it('refuses a start with an error under the hold of a ban, and skips it under th
   await adapter.hold('ban');
   await adapter.start({ signal: soon(), stableMs: 100 });
   expect(await unit.pids()).toHaveLength(1);
+});
+
+it.each([
+  ['stop', 'exit 1'],
+  ['start', 'exit 0'],
+])('skips a start silently only if the upgrade will make up for it: after a %s by hand', async (verb, answer) => {
+  const unit = await write({ service: RUNS });
+  const service = servicesInMemory()(await unit.started());
+  await systemctl(verb, unit.name);
+  await stopService(service, { purpose: 'upgrade', signal: soon() });
+  expect(await shell(`systemctl start ${unit.name} && echo "exit 0" || echo "exit $?"`)).toContain(answer);
+  expect(await unit.pids()).toEqual([]);
 });
 
 it('is stopped even when systemctl never gets a reply', async () => {

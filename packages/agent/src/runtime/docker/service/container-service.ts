@@ -71,7 +71,7 @@ export class ContainerService {
       otherInstances: await this.#parts.instances.duplicates(view),
       ...(healthCheck !== undefined && { healthCheck }),
       held,
-      ...(held && isNewStart(sample) && { wasStartedInHold: true }),
+      ...(wasStartedInHold(sample) && { wasStartedInHold: true }),
       mainPid: alive ? view.State.Pid : null,
       mainPidStartedAt: alive ? (main?.startedAt ?? null) : null,
       restarts: view?.RestartCount ?? 0,
@@ -98,7 +98,9 @@ export class ContainerService {
   /** Also holds a container that was removed, as by `compose down`, because a rollback recreates it. */
   async hold(): Promise<void> {
     const [view, record] = await Promise.all([this.#parts.engine.container(this.name), this.#parts.record.read()]);
-    await this.#parts.hold.take(view, await this.#with(record, await mainOf(view)));
+    const main = await mainOf(view);
+    if (wasStartedInHold({ view, record, main })) await this.onStartInHold?.();
+    await this.#parts.hold.take(view, await this.#with(record, main));
   }
 
   async release(): Promise<void> {
@@ -111,7 +113,6 @@ export class ContainerService {
    */
   async stopIfStarted(signal: AbortSignal): Promise<boolean> {
     if ((await this.#parts.record.read()).heldPolicy === null || (await this.#look()).state === 'stopped') return false;
-    await this.onStartInHold?.();
     await this.hold();
     await this.stop(signal);
     return true;
@@ -156,6 +157,7 @@ export class ContainerService {
     // Repeat if someone restarts it meanwhile.
     while (look.view !== null && look.state !== 'stopped') {
       const { view, main, record } = look;
+      if (wasStartedInHold(look)) await this.onStartInHold?.();
       // Recorded before the request, so that a restarted agent does not mistake a stopping container for a running one.
       await this.#parts.record.change({ askedToStop: runOf(view), processes: await this.#with(record, main) });
       this.#ask(view);
@@ -281,9 +283,9 @@ function isHeld(record: ServiceRecord, view: ContainerView | null): boolean {
   return record.heldPolicy !== null && (view === null || isNo(policyOf(view)));
 }
 
-/** The hold notes the process that it finds, and Docker counts the restarts that its policy makes. */
-function isNewStart({ view, record, main, state }: StatusSample): boolean {
-  if (state !== 'running' || main === null || view?.RestartCount !== 0) return false;
+/** A hold and a stop note the process that they find, and Docker counts the restarts that its policy makes. */
+function wasStartedInHold({ view, record, main }: Omit<StatusSample, 'state'>): boolean {
+  if (!isHeld(record, view) || main === null || view?.RestartCount !== 0) return false;
   return !record.processes.some((known) => isSameProcess(known, main));
 }
 

@@ -67,7 +67,6 @@ export class ContainerInstaller {
     const { record, service, swap } = this.#parts;
     await this.noteBackup(kept);
     const stop = async (): Promise<void> => {
-      await service.stopIfStarted(signal);
       await service.hold();
       await service.stop(signal);
       await record.change({ heldPolicy: policyOf(kept.backup.container) });
