@@ -159,5 +159,8 @@ function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code
   if (io.format !== 'table') io.report({ type: 'end', exit_code: code });
   else if (io.terminal !== null) io.print(renderGroupStatus(oneLineIn(group)));
   else io.print(renderComponents(group.components));
-  if (io.format === 'table') io.print(failures);
+  if (io.format !== 'table') return;
+  io.print(failures);
+  if (group.status === 'paused')
+    io.remark(`Next: hoodctl group status ${group.id}   (see why, then rollback, cancel or resume)`);
 }
