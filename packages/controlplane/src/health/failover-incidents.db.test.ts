@@ -126,6 +126,17 @@ it('pages for a start beside a silent node also just after an outage of the cont
   expect((await open()).map(({ summary }) => summary).join()).toContain('was not seen to stop');
 });
 
+it('warns of a stopped standby that has not reported since an outage of the control plane', async () => {
+  const { old, standby } = await failedOver();
+  await standby.report(STOPPED);
+  await sql`insert into gateways values ('back', now(), now() + interval '1 hour')`.execute(fixture.db);
+  onTestFinished(() => sql`delete from gateways`.execute(fixture.db));
+  await silence(standby);
+  await fixture.db.updateTable('nodes').set({ state: 'down' }).where('id', '=', standby.nodeId).execute();
+  const page = (await old.incidents()).find(({ category }) => category === 'validator_not_signing');
+  expect(page.summary).toContain('has the same key and may still be signing');
+});
+
 it.each([
   ['has stayed down', [], 'has taken over its key'],
   [

@@ -57,7 +57,10 @@ export function validatorIncidents({ db }: Pick<Services, 'db'>): Reconciler {
         }
         if (!suspect.isInDoubt) continue;
         const acceptedAfter = suspect.signedAt ?? new Date(0);
-        const rivals = { holder: bans.get(suspect.nodeId)?.[0]?.holder, silent: silentRivalOf(suspect, shared) };
+        const rivals = {
+          holder: bans.get(suspect.nodeId)?.[0]?.holder,
+          silent: silentRivalOf(suspect, shared, recovering),
+        };
         const finding = { ...findingOf(suspect, recovering, rivals), acceptedAfter };
         // Whoever resolves the incident of a changed key says that the validator has moved away on purpose.
         if (hasLostKeys(suspect.signing) && (await wasAccepted(db, finding.incident, acceptedAfter))) {
@@ -109,11 +112,12 @@ interface Rivals {
   readonly silent: string | undefined;
 }
 
-function silentRivalOf({ nodeId }: Suspect, shared: readonly SharedKeys[]): string | undefined {
+/** After an outage of the control plane, a node that was last seen stopped may have taken over too. */
+function silentRivalOf({ nodeId }: Suspect, shared: readonly SharedKeys[], recovering: boolean): string | undefined {
   return shared
     .filter(({ holders }) => holders.some((one) => one.nodeId === nodeId))
     .flatMap(({ holders }) => holders)
-    .find((one) => one.nodeId !== nodeId && isUnaccountedFor(one))?.name;
+    .find((one) => one.nodeId !== nodeId && (isUnaccountedFor(one) || (recovering && !one.isReporting)))?.name;
 }
 
 function findingOf(

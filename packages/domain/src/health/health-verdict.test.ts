@@ -124,6 +124,15 @@ describe('a server that was restored from a backup learns from the host first', 
     expect(reported({ readings: minute(() => over), now })).toBe('stalled heartbeats_stopped');
   });
 
+  test.each([
+    ['stopped', { active: false, mainPid: null, stopped: true }],
+    ['starting', { active: false, activating: true, applicationHealth: 'unknown', height: null }],
+  ])('nor do they fail the rollback of a node that was %s', (_, over) => {
+    const parts = { readings: [good(5, over)], now, policy: { isRollback: true } };
+    expect(evaluate({ ...parts, silenceCountsFrom: now + 1 }).kind).toBe('wait');
+    expect(evaluate(parts).kind).toBe('failed');
+  });
+
   test('nor do they add to the first new one', () => {
     const after = (...fresh) => reported({ readings: [...minute(() => bad), ...fresh], now });
     expect(after(good(3_600))).toMatch(/^wait/);

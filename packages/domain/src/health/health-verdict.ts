@@ -49,7 +49,9 @@ const STOPPED_MS = 60_000;
 export function evaluateHealth(whole: HealthInput): HealthVerdict {
   const { input, stoppedSince } = sinceStopByHand(whole);
   if (stoppedSince !== null) {
-    const [reasons, until] = [[reason('stopped_in_check')], stoppedSince + STOPPED_MS];
+    const reasons = [reason('stopped_in_check')];
+    // It may have been started while the control plane was away.
+    const until = Math.max(stoppedSince + STOPPED_MS, input.silenceCountsFrom ?? 0);
     if (input.now < until) return { kind: 'wait', reasons, until };
     return input.policy.isRollback
       ? { kind: 'failed', reasons }
