@@ -61,9 +61,14 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
     faults: ['passed-a-bad-release'],
-    sometimes: ['false-success'],
-    where: /(refuses-peers|crashes-at-once),.*failover|coordinated-restart,.*standby-dies/,
+    where: /(refuses-peers|crashes-at-once),.*failover/,
     shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
+  },
+  {
+    why: 'An upgrade exits with 0 although it has left a node behind, or has undone it.',
+    faults: ['false-success'],
+    where: /coordinated-restart,(?!good)/,
+    shownBy: 'compose,coordinated-restart,loses-key,starved-cpu@swap:first',
   },
   {
     why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
@@ -74,7 +79,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'A node that falls ever further behind its chain passes its check, and is healthy if its siblings lag too.',
     faults: ['called-healthy', 'passed-a-bad-release'],
-    sometimes: ['no-page'],
+    sometimes: ['no-page', 'cut-off'],
     where: /,lags/,
     shownBy: 'compose,replaced-fork-release,lags,full-disk@check:first,server-restored@swap:standby',
   },
