@@ -12,6 +12,7 @@ export const AFTER_INTERRUPTION_MS = 120_000;
 const UNTIL_RUNNING_MS = 100_000;
 /** Longer than a restart of the agent. After that, somebody may have failed over. */
 const LONG_DOWN_MS = 300_000;
+export const STARTED_IN_HOLD = 'somebody started it during its upgrade';
 export const LOST_KEY = 'its last release ran without its key';
 
 export interface KeyCheck extends Pick<Start, 'onProgress'> {
@@ -28,7 +29,10 @@ export async function awaitKeyCheck(service: ManagedService, { onProgress, needs
   // It waits out a ban, which may be about to end if the other node was stopped just now.
   const answer = await askAboutKey(service, BY_HAND_MS, onProgress);
   if (answer === 'called_off')
-    throw new AgentError('key_unconfirmed', `the start of ${runtime.serviceName()} was called off by another command`);
+    throw new AgentError(
+      'key_unconfirmed',
+      `the start of ${runtime.serviceName()} was called off by a stop or an upgrade, so it is not running: see \`hoodcloud-agent status\`, and start it again`,
+    );
   if (answer !== 'none') return;
   const doubt = 'the control plane has not confirmed that its validator key is unused, and two signers get it slashed';
   // Without a key file that can be read, it may have a remote signer, or be a component that does not sign.
@@ -69,8 +73,10 @@ export async function confirmNoTakeover(
   if ((await runtime.status()).state === 'running') return false;
   // A standby that has taken over keeps the key, even if it is stopped a moment later.
   const wasTakenOver = (): boolean => service.ban !== null && !service.ban.isOutdated;
+  // Until the attempt ends, an operator who is failing over cannot force the start.
+  const waitMs = cause === STARTED_IN_HOLD ? BY_HAND_MS : AFTER_INTERRUPTION_MS;
   // Only a running agent has a connection.
-  const answer = firstContact ? await askAboutKey(service, AFTER_INTERRUPTION_MS, onProgress, wasTakenOver) : 'none';
+  const answer = firstContact ? await askAboutKey(service, waitMs, onProgress, wasTakenOver) : 'none';
   if (answer !== 'free' && (await service.current()).state === 'restart')
     await service.set(service.ban ? 'duplicate_key' : 'unconfirmed', service.ban?.holder ?? cause);
   return answer === 'free';

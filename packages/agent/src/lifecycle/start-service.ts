@@ -149,8 +149,10 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
  */
 async function awaitRules(service: ManagedService, request: StartRequest): Promise<string | undefined> {
   const key = (await service.shouldRun()) ? await returningKey(service) : undefined;
-  if (key !== undefined || (await wasInterrupted(service)))
-    return (await confirmNoTakeover(service, request, key && LOST_KEY)) ? key : undefined;
+  const { state, detail } = await service.stored();
+  const cause = key === undefined ? (state === 'restart' ? detail : undefined) : LOST_KEY;
+  if (cause !== undefined || (await wasInterrupted(service)))
+    return (await confirmNoTakeover(service, request, cause)) ? key : undefined;
   if (service.isValidator && (await service.shouldRun())) await service.parts.firstContact?.();
   return undefined;
 }

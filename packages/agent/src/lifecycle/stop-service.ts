@@ -7,7 +7,7 @@ import { noteProgress } from '../host/work-progress.ts';
 import { type RuntimeStatus, ServiceRemoved } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
 import { POLL_MS } from './first-key.ts';
-import { endKeyCheck, LOST_KEY, wasInterrupted } from './key-check.ts';
+import { endKeyCheck, LOST_KEY, STARTED_IN_HOLD, wasInterrupted } from './key-check.ts';
 import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
 
 /** `named`: a person was told that the node is down. `halted`: it is down for its fork. */
@@ -75,8 +75,9 @@ export function followStartsInHold(service: ManagedService): void {
 
 async function recordStop(service: ManagedService, { purpose, ifDown, holds }: Omit<Stop, 'signal'>): Promise<void> {
   if (purpose === 'ban') return service.setFenced(true);
+  // A start that is still waiting would otherwise lift the hold.
+  await endKeyCheck(service);
   if (purpose === 'by_hand') {
-    await endKeyCheck(service);
     await service.set('stopped');
     return holds ? service.setFenced(false) : undefined;
   }
@@ -93,8 +94,11 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: O
     hasNewKey: await service.hasNewKey(),
   });
   const downInBootId = (intent.state === 'restart' && intent.downInBootId) || (await bootId());
+  // That may have been a cron job on a validator whose standby has taken over.
+  const needsConfirmation =
+    status.wasStartedInHold && (service.isValidator || (await service.parts.keys?.nextKeys())?.length);
   await service.parts.intent.write({
-    ...withState(intent, state, service.parts.now()),
+    ...withState(intent, state, service.parts.now(), needsConfirmation ? STARTED_IN_HOLD : undefined),
     isFenced: undefined,
     downInBootId,
   });

@@ -251,12 +251,12 @@ it.each([
   expect([await start.catch(({ code }) => code), said.join().includes('Warning')]).toEqual([expected, key === null]);
 });
 
-it('a stop by hand calls off a start that is waiting for the control plane', async () => {
+it.each(['by_hand', 'upgrade'])('a stop calls off a start that waits for the control plane: %s', async (purpose) => {
   const { agent, stop } = await validator();
   stop();
   let stopped = Promise.resolve();
   const onProgress = () => {
-    stopped = stopService(agent.service(), { purpose: 'by_hand', signal: AbortSignal.timeout(60_000) }).then(() =>
+    stopped = stopService(agent.service(), { purpose, signal: AbortSignal.timeout(60_000) }).then(() =>
       rulesFile(agent.stateDir).write({ validator: true, bans: [], checkedKeys: [''] }),
     );
   };

@@ -8,7 +8,7 @@ export interface RunIntent {
   readonly state: RunState;
   /** Epoch milliseconds of the last change of `state`. */
   readonly sinceMs: number;
-  /** The node that has its key, what showed a safety stop, or why its key needed a confirmation. */
+  /** The node that has its key, what showed a safety stop, or why its key needs a confirmation. */
   readonly detail?: string | undefined;
   /** The service was last seen enabled. Many run without that, so only the change shows what the operator wants. */
   readonly wasEnabled?: boolean | undefined;

@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTes
 import { rulesFile } from '../../lifecycle/state-file.ts';
 import type { WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import { DockerApi } from '../../runtime/docker/api/docker-api.ts';
+import { DockerAdapter } from '../../runtime/docker/docker-adapter.ts';
 import { sh } from './test-agent.ts';
 import { differencesFrom, docker, startRegistry } from './test-container.ts';
 import { NODE, nodeImage, TestNode } from './test-node.ts';
@@ -53,6 +54,19 @@ async function expectOnly({ checksum }: WantedArtifact, lastStart: string): Prom
   await expect.poll(async () => (await node.starts()).at(-1), { timeout: 30_000 }).toBe(lastStart);
 }
 
+/** Starts the container once, between the hold and the stop. */
+function startBeforeStop() {
+  const spy = vi.spyOn(DockerAdapter.prototype, 'stop').mockImplementation(async function (
+    this: DockerAdapter,
+    ...args
+  ) {
+    spy.mockRestore();
+    await startByHand();
+    return this.stop(...args);
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
 /** Starts the container once, at the last moment before the agent asks Docker to remove it. */
 function startBeforeRemoval() {
   const { call } = DockerApi.prototype;
@@ -97,13 +111,16 @@ describe('a node of a Compose project', () => {
     await expectOnly(v1, 'v1 old');
   });
 
-  it('was stopped, and runs after its operator has started it just before its removal', async () => {
+  it.each([
+    ['stop', startBeforeStop],
+    ['removal', startBeforeRemoval],
+  ])('was stopped, and runs after its operator has started it just before its %s', async (_, interfere) => {
     await compose('stop');
-    startBeforeRemoval();
+    interfere();
     expect(await node.agent.upgrade(v2)).toMatchObject({ ...COMPLETED, leftStopped: false });
     await expectOnly(v2, 'v2 old');
     await compose('stop');
-    startBeforeRemoval();
+    interfere();
     expect(await node.agent.compensate(v2)).toMatchObject({ ...ROLLED_BACK, leftStopped: false });
     await expectOnly(v1, 'v1 old');
   });
@@ -118,14 +135,16 @@ describe('a node of a Compose project', () => {
     },
   );
 
-  it('was stopped, and is not started again while another node has its key', async () => {
+  it.each([
+    ['another node has its key', [{ binaryName: NODE, holder: 'standby', holderRuns: true }]],
+    ['nobody confirms that its key is unused', []],
+  ])('was stopped, and is not started again if %s', async (_, bans) => {
     await compose('stop');
-    const banAndStart = async () => {
-      const bans = [{ binaryName: NODE, holder: 'standby', holderRuns: true }];
+    const startValidator = async () => {
       await rulesFile(join(node.folder, 'state')).write({ validator: true, bans });
       await startByHand();
     };
-    const result = await node.agent.upgrade(v2, { at: { 'after:stop_node': banAndStart } });
+    const result = await node.agent.upgrade(v2, { at: { 'after:stop_node': startValidator } });
     expect(result).toMatchObject({ ...COMPLETED, leftStopped: true });
     expect(await node.containers()).toEqual([`${NODE} created`]);
   });
