@@ -16,7 +16,8 @@ const binds = [
 
 /** By host: the tests that `npm test` runs. Containers are expensive, so the others are left to the full run. */
 const SAMPLES: Readonly<Record<string, RegExp>> = {
-  contract: /adapter the (hold|backup) |is installed once|is refused when|is not started|never killed|says why/,
+  contract:
+    /adapter the (hold|backup) |is installed once|are two answers|is refused when|is not started|never killed|says why/,
   layer: /never go backwards|cache of 20/,
   compose: /has one container after an upgrade|after compose down|just before its|before:start_node|nobody confirms/,
   status: /was locked|has crashed when it exited|names its copy|a busy Docker|is named only if/,
@@ -65,7 +66,7 @@ describe.skipIf(!dockerAvailable())('the Docker adapter inside a host', () => {
   // In parallel, since they mostly wait.
   it.concurrent.each(byRun({ sample: FILES.filter(([, host]) => host in SAMPLES), full: FILES }))(
     '%s',
-    { timeout: 600_000 },
+    { timeout: 1_200_000 },
     async (_, host, file) => {
       const only = byRun({ sample: SAMPLES[host], full: undefined });
       const tests = await vitestInside(await unusedHost(host), inside(file), only);

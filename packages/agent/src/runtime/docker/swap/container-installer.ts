@@ -58,9 +58,9 @@ export class ContainerInstaller {
       heldPolicy: heldPolicy ?? policyOf(kept.backup.container),
       source: { backupDir: kept.dir, image, args },
     });
-    await this.#despiteStarts(signal, () =>
-      swap.install({ ...kept, backup: withArgs(kept.backup, args) }, image, signal),
-    );
+    const install = (): Promise<void> => swap.install({ ...kept, backup: withArgs(kept.backup, args) }, image, signal);
+    // A container that was not held has not been stopped for this, and must be left running.
+    await (heldPolicy === null ? install() : this.#despiteStarts(signal, install));
   }
 
   async restore(kept: KeptBackup, signal: AbortSignal): Promise<void> {
