@@ -340,7 +340,7 @@ export const MUTANTS = [
     name: 'lost-key-returns-unasked',
     guarantee: 'A key that a release has lost is loaded again only if the control plane confirms that it is unused.',
     file: `${AGENT}/lifecycle/start-service.ts`,
-    find: 'await confirmNoTakeover(service, request, key && LOST_KEY)',
+    find: 'await confirmNoTakeover(service, request, cause)',
     replace: 'key !== undefined || (await confirmNoTakeover(service, request))',
     test: `${AGENT}/upgrade/interrupted-validator.test.ts`,
   },
