@@ -161,6 +161,7 @@ function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code
   else io.print(renderComponents(group.components));
   if (io.format !== 'table') return;
   io.print(failures);
-  if (group.status === 'paused')
-    io.remark(`Next: hoodctl group status ${group.id}   (see why, then rollback, cancel or resume)`);
+  if (group.status !== 'paused') return;
+  const rollback = group.direction === 'rollback' ? '' : 'rollback, ';
+  io.remark(`Next: hoodctl group status ${group.id}   (see why, then ${rollback}cancel or resume)`);
 }

@@ -37,12 +37,15 @@ it('a group watch with --output json has the same format', async () => {
   ]);
 });
 
-it('the watch of a group that pauses ends with what can be done', async () => {
-  const paused = { status: 'paused', waiting: { kind: 'pause' } };
+it.each([
+  ['upgrade', 'rollback, cancel or resume'],
+  ['rollback', 'cancel or resume'],
+])('the watch of a group whose %s pauses ends with what can be done', async (direction, advice) => {
+  const paused = { status: 'paused', direction, waiting: { kind: 'pause' } };
   const group = { id: ROLLOUT_ID, status_reason: null, why: [], components: [], ...paused };
   const { code, err } = await runWith(() => ({ body: group }), 'group', 'status', ROLLOUT_ID, '--watch');
   expect(code).toBe(3);
-  expect(err).toContain(`Next: hoodctl group status ${ROLLOUT_ID}   (see why, then rollback, cancel or resume)`);
+  expect(err).toContain(`Next: hoodctl group status ${ROLLOUT_ID}   (see why, then ${advice})`);
 });
 
 it('an action with --watch does not replay the events from before it', async () => {
