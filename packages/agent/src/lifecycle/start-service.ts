@@ -150,7 +150,9 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
 async function awaitRules(service: ManagedService, request: StartRequest): Promise<string | undefined> {
   const key = (await service.shouldRun()) ? await returningKey(service) : undefined;
   const { state, detail } = await service.stored();
-  const cause = key === undefined ? (state === 'restart' ? detail : undefined) : LOST_KEY;
+  // The stop has noted a cause if it cut somebody else's start short.
+  const notedCause = state === 'restart' ? detail : undefined;
+  const cause = key === undefined ? notedCause : LOST_KEY;
   if (cause !== undefined || (await wasInterrupted(service)))
     return (await confirmNoTakeover(service, request, cause)) ? key : undefined;
   if (service.isValidator && (await service.shouldRun())) await service.parts.firstContact?.();
