@@ -172,7 +172,7 @@ export const REASONS = {
   start_offered: { severity: 'info', sentence: 'About to start: attempt {attempt} was handed to a worker at {since}.' },
   rollback_turn: {
     severity: 'info',
-    sentence: 'Queued for rollback behind {count nodes} in progress ({size} at a time, fastest first).',
+    sentence: 'Queued for rollback behind {count nodes} in progress ({size} at a time, sentries first).',
   },
   not_in_rollout: { severity: 'info', sentence: '{node} is not part of an active rollout.' },
   attempt_ended: { severity: 'info', sentence: 'Finished in this rollout with status {status}.' },

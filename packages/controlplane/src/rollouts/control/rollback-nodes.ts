@@ -21,6 +21,7 @@ interface NodeRow {
   readonly id: string;
   readonly nodeId: string;
   readonly name: string;
+  readonly nodeType: string;
   readonly status: NodeUpgradeStatus;
   readonly attempts: number;
   readonly durationMs: number | null;
@@ -46,7 +47,7 @@ export async function loadRollbackNodes(
 ): Promise<RollbackNode[]> {
   const { rows } = await sql<NodeRow>`
     select mine.id, mine.node_id as "nodeId", n.name, mine.status, mine.attempt_count as attempts,
-           mine.duration_ms as "durationMs", mine.previous_version as "previousVersion",
+           n.node_type as "nodeType", mine.duration_ms as "durationMs", mine.previous_version as "previousVersion",
            n.agent_capabilities as capabilities, n.last_heartbeat_at as "lastHeartbeatAt", own.checkpoints,
            ${CHANGED_BY} as "changedBy"
       from rollout_nodes mine join nodes n on n.id = mine.node_id
@@ -75,7 +76,7 @@ export async function loadRollbackNodes(
         keepData,
       }),
     }))
-    .sort((a, b) => Number(b.online) - Number(a.online) || rollbackOrder(a, b));
+    .sort(rollbackOrder);
 }
 
 function checkpointOf(

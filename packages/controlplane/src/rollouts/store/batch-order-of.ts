@@ -23,7 +23,7 @@ export async function scopedNodes(db: Db, nodeIds: readonly string[]): Promise<M
   const rows = await db
     .selectFrom('nodes as n')
     .select(['id', 'chain_profile_id as chainProfileId', 'node_type as nodeType', 'labels', DOWN_AS.as('downAs')])
-    .select(SIGNS.as('signs'))
+    .select(['state', SIGNS.as('signs')])
     .where('id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .execute();
   return new Map(rows.map(({ id, ...node }) => [id, node as BatchedNode]));

@@ -207,3 +207,27 @@ test.each([[null], [['full']], [['full', 'sentry']]])(
     expect(Object.fromEntries(plan)).toEqual({ a: 1, b: 0, c: 0 });
   },
 );
+
+describe('a degraded node, which its sentries may have cut off,', () => {
+  const node = (nodeType, state = 'healthy') => ({ chainProfileId: 'c', nodeType, labels: {}, state });
+  const facts = new Map([
+    ['standby', node('full', 'degraded')],
+    ['rpc', node('rpc')],
+    ['sentry', node('sentry', 'degraded')],
+    ['validator', node('validator', 'degraded')],
+  ]);
+  const input = { strategy: 'canary', batchSize: 9, canarySize: 1, seed: 's', facts, nodeTypes: null };
+  const order = (over) => batchesOf({ ...input, nodes: [...facts.keys()], ...over }).join(' ');
+
+  test('gets a release after the sentries', () => {
+    expect(order({})).toBe('rpc sentry standby validator');
+  });
+
+  test('keeps its place if no sentry gets the release', () => {
+    expect(order({ nodes: ['standby', 'rpc', 'validator'] })).toBe('standby rpc validator');
+  });
+
+  test('follows them also where the types are listed', () => {
+    expect(order({ nodeTypes: ['full', 'sentry', 'rpc', 'validator'] })).toBe('sentry standby rpc validator');
+  });
+});

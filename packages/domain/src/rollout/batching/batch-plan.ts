@@ -1,8 +1,9 @@
 import { type DownAs, isDownOnPurpose } from '../../node/down-as.ts';
-import { inUpgradeOrder, type NodeTypes, VALIDATOR } from '../../node/node-types.ts';
+import { inUpgradeOrder, type NodeTypes, SENTRY, VALIDATOR } from '../../node/node-types.ts';
 import { covers, type PolicyScope, type ScopedNode } from '../../policy/policy-scope.ts';
 import type { ReasonCode } from '../../reasons/reasons.ts';
 import { DomainError } from '../../state/errors.ts';
+import type { NodeState } from '../../state/node-state.ts';
 import type { RolloutStrategyName } from '../../state/rollout-strategy-name.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { RolloutFacts, RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
@@ -11,6 +12,7 @@ import { type BatchOrder, namedBatchSize, rampSize } from './batch-order.ts';
 import { seededShuffle } from './seeded-random.ts';
 
 export interface BatchedNode extends ScopedNode {
+  readonly state: NodeState;
   /** Null or omitted while it runs. */
   readonly downAs?: DownAs | null | undefined;
 }
@@ -76,7 +78,8 @@ export function plannedBatches(input: BatchPlanInput): PlannedBatch[] {
   if (!inOneBatch && !order?.ramp) requireSize('batch_size', batchSize);
   if (hasCanaries) requireSize('canary_size', canarySize);
   const sorted = [...new Set(nodes)].sort();
-  const ofTypes = stoppedLast(input, byNodeType(input, shuffled ? seededShuffle(sorted, seed) : sorted));
+  const byType = byNodeType(input, shuffled ? seededShuffle(sorted, seed) : sorted);
+  const ofTypes = stoppedLast(input, degradedAfterSentries(input, byType));
   const left = new Set(ofTypes.flat());
   if (inOneBatch) return batched([{ source: { kind: 'rest' }, nodeIds: [...left] }]);
   const canaries = hasCanaries ? take(left, canariesOf(input, ofTypes)) : [];
@@ -105,6 +108,16 @@ function stoppedLast({ facts }: BatchPlanInput, ofTypes: readonly (readonly stri
   const isStopped = (id: string): boolean => isDownOnPurpose(facts?.get(id)?.downAs);
   const running = ofTypes.map((ids) => ids.filter((id) => !isStopped(id)));
   return [...running, ...ofTypes.map((ids) => ids.filter(isStopped))].filter((ids) => ids.length > 0);
+}
+
+/** A node that its sentries have cut off could not pass its check, and would keep a fixed release from them. */
+function degradedAfterSentries({ facts }: BatchPlanInput, ofTypes: (readonly string[])[]): (readonly string[])[] {
+  const at = ofTypes.findIndex((ids) => ids.every((id) => facts?.get(id)?.nodeType === SENTRY));
+  const sentries = ofTypes[at];
+  if (sentries === undefined) return ofTypes;
+  const earlier = (isDegraded: boolean): string[][] =>
+    ofTypes.slice(0, at).map((ids) => ids.filter((id) => (facts?.get(id)?.state === 'degraded') === isDegraded));
+  return [...earlier(false), sentries, ...earlier(true), ...ofTypes.slice(at + 1)];
 }
 
 /** The nodes of each type, in the order of the types. A node that signs goes with the validators. */

@@ -59,6 +59,17 @@ describe('a running rollback', () => {
     );
   });
 
+  test.each([
+    ['waits for a sentry, which may have cut it off', {}, 'sentry#2'],
+    ['does not wait for a sentry that is offline', { online: false }, 'standby#2 sentry#2'],
+    ['does not wait for a sentry that a gate blocks', { busyWithRolloutId: 'other' }, 'standby#2'],
+  ])('of a node %s', (_, sentry, started) => {
+    const fleet = [aNode('sentry', { nodeType: 'sentry', ...sentry })];
+    const nodes = [due('standby', 100), due('sentry', 900)];
+    const snapshot = aSnapshot({ rollout: back, nodes, fleet, controls: [ordered] });
+    expect(reported(decideNext(snapshot, now))).toMatch(`run ${started} `);
+  });
+
   test('begins the next batch when the one before has ended, healthy again', () => {
     const validating = inFlight('b', { status: 'validating', attemptCount: 2, requestedAttempt: 2, startedAt: 3_000 });
     const nodes = [returned('a', 'rolled_back'), validating, due('c', 200)];

@@ -1,10 +1,11 @@
+import { SENTRY } from '../../node/node-types.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { StartCandidate } from '../gates/start-gate.ts';
 import { type GateSelection, selectStarts } from '../gates/start-gates.ts';
 import { type DecisionContext, isOffered, wantsAttempt } from '../snapshot/decision-context.ts';
 import { drain, freeSlots, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
-import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+import type { FleetNodeFacts, RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 import { activePause } from './active-pause.ts';
 import {
   isFailedRollback,
@@ -14,11 +15,23 @@ import {
   rollbackIncomplete,
 } from './rollout-outcome.ts';
 
-type Timed = Pick<RolloutNodeFacts, 'nodeId' | 'durationMs'>;
+type Place = Partial<Pick<FleetNodeFacts, 'online' | 'nodeType'>>;
+type Queued = Place & Pick<RolloutNodeFacts, 'nodeId' | 'durationMs'>;
 
-/** Rolls back the fastest nodes first, so that most nodes recover soonest. Ids break ties. */
-export function rollbackOrder(a: Timed, b: Timed): number {
-  const difference = (a.durationMs ?? Number.MAX_SAFE_INTEGER) - (b.durationMs ?? Number.MAX_SAFE_INTEGER);
+/** A node that its sentries have cut off cannot pass its check until they are back. */
+function goesFirst({ online, nodeType }: Place = {}): boolean {
+  return online === true && nodeType === SENTRY;
+}
+
+/**
+ * Sentries come first, and offline nodes last, which gives them the most time to return. Otherwise the fastest come
+ * first, so that most nodes recover soonest. Ids break ties.
+ */
+export function rollbackOrder(a: Queued, b: Queued): number {
+  const difference =
+    Number(goesFirst(b)) - Number(goesFirst(a)) ||
+    Number(!a.online) - Number(!b.online) ||
+    (a.durationMs ?? Number.MAX_SAFE_INTEGER) - (b.durationMs ?? Number.MAX_SAFE_INTEGER);
   return difference !== 0 ? difference : a.nodeId < b.nodeId ? -1 : 1;
 }
 
@@ -50,13 +63,16 @@ function selectBatch(context: DecisionContext, rows: readonly RolloutNodeFacts[]
   // An expired offer belongs to the current batch. A new batch starts only when nothing is in progress.
   const lapsed = wanted.filter((row) => row.offeredAt !== null);
   const pool = underwayCount(context) > 0 ? lapsed : wanted;
-  // Offline nodes come last, which gives them the most time to return.
-  const offline = ({ nodeId }: RolloutNodeFacts) => Number(!snapshot.fleet.get(nodeId)?.online);
   const candidates = pool
-    .toSorted((a, b) => offline(a) - offline(b) || rollbackOrder(a, b))
-    .map((row): StartCandidate => ({ row, purpose: 'rollback' }));
+    .map((row) => {
+      const { online = false, nodeType = '' } = snapshot.fleet.get(row.nodeId) ?? {};
+      return { row, nodeId: row.nodeId, durationMs: row.durationMs, online, nodeType };
+    })
+    .sort(rollbackOrder)
+    .map(({ row }): StartCandidate => ({ row, purpose: 'rollback' }));
   const selection = selectStarts(candidates, context);
-  return { ...selection, chosen: selection.chosen.slice(0, freeSlots(context)) };
+  const sentries = selection.chosen.filter(({ nodeId }) => goesFirst(snapshot.fleet.get(nodeId)));
+  return { ...selection, chosen: (sentries.length > 0 ? sentries : selection.chosen).slice(0, freeSlots(context)) };
 }
 
 /** A failed node can be retried before the others follow, unless an operator has paused the rollback. */
@@ -72,7 +88,7 @@ function decideHeld(context: DecisionContext, hold: Reason): RolloutDecision {
 }
 
 /**
- * The next step of a rollback: sequential batches of `batchSize`, fastest nodes first, until one fails. Canaries,
+ * The next step of a rollback: sequential batches of `batchSize`, in `rollbackOrder`, until one fails. Canaries,
  * observation and approval do not apply, but the gates do. A node that a gate blocks does not block the others.
  */
 export function decideRollback(context: DecisionContext): RolloutDecision {
