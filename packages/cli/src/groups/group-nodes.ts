@@ -55,7 +55,8 @@ export async function healthCheckLines(api: ApiClient, { components }: RolloutGr
 }
 
 /** Which component failed on which node and why, and the commands that follow; empty if none has failed. */
-export async function failureText(api: ApiClient, { id, status, components }: RolloutGroupStatusView): Promise<string> {
+export async function failureText(api: ApiClient, group: RolloutGroupStatusView): Promise<string> {
+  const { id, status, direction, components } = group;
   // After a rollback, the counts no longer show the failure that caused it.
   const suspects = components.filter(({ failed_nodes, direction }) => failed_nodes > 0 || direction === 'rollback');
   const failures = (await nodesIn(api, suspects, ['failed', 'rolled_back'])).filter(
@@ -65,7 +66,9 @@ export async function failureText(api: ApiClient, { id, status, components }: Ro
   const end = components.some(({ succeeded_nodes }) => succeeded_nodes > 0) ? 'rollback' : 'cancel';
   return [
     ...failureLines(failures),
-    ...(status === 'paused' ? [`If the release is at fault: hoodctl group ${end} ${id}`] : []),
+    ...(status === 'paused' && direction !== 'rollback'
+      ? [`If the release is at fault: hoodctl group ${end} ${id}`]
+      : []),
   ]
     .map((line) => `${oneLine(line)}\n`)
     .join('');

@@ -48,6 +48,17 @@ it.each([
   expect(err).toContain(`Next: hoodctl group status ${ROLLOUT_ID}   (see why, then ${advice})`);
 });
 
+it.each(['upgrade', 'rollback'])('a failure in the %s of a group suggests a rollback only once', async (direction) => {
+  const counts = { succeeded_nodes: 1, failed_nodes: 1, total_nodes: 2 };
+  const paused = { status: 'paused', direction, status_reason: null, why: [] };
+  const components = [{ rollout_id: ROLLOUT_ID, binary_name: 'geth', target_version: 'v2', ...counts, ...paused }];
+  const items = [{ node_name: 'n1', status: 'failed', error_message: 'It crashed.' }];
+  const body = { id: ROLLOUT_ID, components, items, waiting: { kind: 'pause' }, ...paused };
+  const { out } = await runWith(() => ({ body }), 'group', 'status', ROLLOUT_ID, '--watch');
+  expect(out).toContain('It crashed.');
+  expect(out.includes('hoodctl group rollback')).toBe(direction === 'upgrade');
+});
+
 it('an action with --watch does not replay the events from before it', async () => {
   const event = {
     subject_type: 'rollout',
