@@ -34,11 +34,13 @@ export async function stopService(service: ManagedService, stop: Stop): Promise<
   // The script of the start that has failed may still be at work.
   const check = purpose === 'undo' && keys?.isStandby?.() ? keys.startCheck?.() : null;
   const holds = purpose !== 'by_hand' || stop.holds;
-  if (holds) await runtime.hold();
+  // A start that is skipped in silence would make an operator think that their standby has taken over.
+  const staysDown = async (): Promise<boolean> => purpose === 'ban' || !(await service.shouldRun());
+  if (holds) await runtime.hold((await staysDown()) ? 'stays_down' : undefined);
   const stopping = runtime.stop(signal, purpose === 'by_hand');
   await (check ? endEachUntil(service, check, stopping) : stopping);
-  // A start that is skipped in silence would make an operator think that their standby has taken over.
-  if (purpose === 'ban' || (holds && !(await service.shouldRun()))) await runtime.hold('ban');
+  // Again, because a hold can refuse only once the processes have ended.
+  if (holds && (await staysDown())) await runtime.hold('stays_down');
   // Again, because the agent may have seen it running in between.
   if (purpose === 'by_hand') await service.set('stopped');
 }

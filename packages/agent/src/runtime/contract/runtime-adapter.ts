@@ -76,9 +76,9 @@ export interface RuntimeAdapter {
 
   /**
    * Writes and fsyncs the marker that keeps the service stopped, even across a power loss. Idempotent.
-   * @param purpose `ban`: no start of the agent will follow, so a start that the marker blocks must fail with an error
+   * @param purpose `stays_down`: the agent will not start it, so a start that the marker blocks must fail with an error
    */
-  hold(purpose?: 'ban'): Promise<void>;
+  hold(purpose?: 'stays_down'): Promise<void>;
   /**
    * For a runtime whose hold cannot refuse a start, and which stops such a service again to change its files. Sets what
    * is called before that stop.

@@ -65,17 +65,15 @@ export class Hold {
     return wasThere;
   }
 
-  /** Writes the hold file durably. Running processes listed by an earlier hold file of this boot stay listed. */
-  async set(processes: readonly ProcessIdentity[]): Promise<void> {
+  /**
+   * Writes the hold file durably. Running processes listed by an earlier hold file of this boot stay listed.
+   * @param refuses makes a start fail with an error, if there is no process to list
+   */
+  async set(processes: readonly ProcessIdentity[], refuses = false): Promise<void> {
     const known = await this.livingProcesses();
     const more = processes.filter((process) => !known.some((other) => isSameProcess(process, other)));
     const record: HoldRecord = { bootId: await bootId(), processes: [...known, ...more] };
-    await replaceFile(this.path, `${JSON.stringify(record)}\n`);
-  }
-
-  /** Like `set`, for a unit without processes, and makes its start fail with an error. */
-  async setRefusing(): Promise<void> {
-    await replaceFile(this.path, '');
+    await replaceFile(this.path, refuses && record.processes.length === 0 ? '' : `${JSON.stringify(record)}\n`);
   }
 
   /** Removes the hold file durably. */

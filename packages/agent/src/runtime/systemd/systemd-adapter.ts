@@ -124,7 +124,7 @@ export class SystemdAdapter extends FileAdapter implements RuntimeAdapter {
     return childrenStay ? [] : (await unitsRunning(installPath)).filter((name) => !listed.includes(name));
   }
 
-  hold(purpose?: 'ban'): Promise<void> {
+  hold(purpose?: 'stays_down'): Promise<void> {
     return this.#service.hold(purpose);
   }
 

@@ -136,10 +136,10 @@ export class SystemdService {
     return (await this.#control.look()).processes;
   }
 
-  async hold(purpose?: 'ban'): Promise<void> {
+  async hold(purpose?: 'stays_down'): Promise<void> {
     if (await this.#hold.lay()) await this.#systemctl.daemonReload();
     const { processes } = await this.#control.look();
-    await (purpose === 'ban' && processes.length === 0 ? this.#hold.setRefusing() : this.#hold.set(processes));
+    await this.#hold.set(processes, purpose === 'stays_down');
     await this.#hold.requireVisible(this.#systemctl);
   }
 

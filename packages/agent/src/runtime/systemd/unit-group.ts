@@ -78,7 +78,7 @@ export class UnitGroup {
   }
 
   /** The own unit is last here and in `release`, so that its hold shows whether an interrupted call had finished. */
-  async hold(purpose?: 'ban'): Promise<void> {
+  async hold(purpose?: 'stays_down'): Promise<void> {
     for (const service of [...this.#others, this.#own]) {
       await remember(service);
       await service.hold(purpose);

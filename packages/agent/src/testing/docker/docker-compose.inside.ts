@@ -136,16 +136,16 @@ describe('a node of a Compose project', () => {
   );
 
   it.each([
-    ['another node has its key', [{ binaryName: NODE, holder: 'standby', holderRuns: true }]],
-    ['nobody confirms that its key is unused', []],
-  ])('was stopped, and is not started again if %s', async (_, bans) => {
+    ['another node has its key', [{ binaryName: NODE, holder: 'standby', holderRuns: true }], 'standby has loaded'],
+    ['nobody confirms that its key is unused', [], 'has not confirmed'],
+  ])('was stopped, and is not started again if %s', async (_, bans, why) => {
     await compose('stop');
     const startValidator = async () => {
       await rulesFile(join(node.folder, 'state')).write({ validator: true, bans });
       await startByHand();
     };
     const result = await node.agent.upgrade(v2, { at: { 'after:stop_node': startValidator } });
-    expect(result).toMatchObject({ ...COMPLETED, leftStopped: true });
+    expect(result).toMatchObject({ ...COMPLETED, leftStopped: true, stoppedBecause: expect.stringContaining(why) });
     expect(await node.containers()).toEqual([`${NODE} created`]);
   });
 

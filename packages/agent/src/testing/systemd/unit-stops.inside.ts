@@ -96,13 +96,13 @@ it('refuses a start with an error under the hold of a ban, and skips it under th
   const startByHand = () => shell('systemctl start banned.service 2>&1 && echo "exit 0" || echo "exit $?"');
   await adapter.hold();
   await adapter.stop(soon());
-  await adapter.hold('ban');
+  await adapter.hold('stays_down');
   expect(await startByHand()).toMatch(/Assertion failed.*exit 1/s);
   expect(await adapter.status()).toMatchObject({ state: 'stopped', held: true });
   await adapter.hold();
   expect(await startByHand()).toContain('exit 0');
   expect(await unit.pids()).toEqual([]);
-  await adapter.hold('ban');
+  await adapter.hold('stays_down');
   await adapter.start({ signal: soon(), stableMs: 100 });
   expect(await unit.pids()).toHaveLength(1);
 });
@@ -117,6 +117,16 @@ it.each([
   await stopService(service, { purpose: 'upgrade', signal: soon() });
   expect(await shell(`systemctl start ${unit.name} && echo "exit 0" || echo "exit $?"`)).toContain(answer);
   expect(await unit.pids()).toEqual([]);
+});
+
+it('refuses the start of a stopped node from the first moment of its hold', async () => {
+  const unit = await write({ service: RUNS });
+  const adapter = await unit.started();
+  const service = servicesInMemory()(adapter);
+  await systemctl('stop', unit.name);
+  vi.spyOn(adapter, 'stop').mockRejectedValue(new Error('the agent has died'));
+  await expect(stopService(service, { purpose: 'upgrade', signal: soon() })).rejects.toThrow('has died');
+  expect(await shell(`systemctl start ${unit.name} || echo refused`)).toContain('refused');
 });
 
 it('is stopped even when systemctl never gets a reply', async () => {
