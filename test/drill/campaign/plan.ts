@@ -15,7 +15,7 @@ import { isAtSwap, momentsOf, RUNTIMES, TARGETS } from './catalog.ts';
 export function allPairs({ operations, disturbances }: Catalog): string[] {
   return [...operations].flatMap(([name, operation]) => {
     const meeting = [...disturbances]
-      .filter(([, one]) => (one.endsFirst ? name === 'patch' : momentsOf(operation, one).length > 0))
+      .filter(([, one]) => (one.patchOnly ? name === 'patch' : momentsOf(operation, one).length > 0))
       .map(([key]) => key);
     return [...operation.releases, ...meeting].map((other) => `${name} ${other}`);
   });

@@ -10,7 +10,7 @@ const KEYLESS = 'v1.0.3';
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: ['key', 'server'],
-  endsFirst: true,
+  patchOnly: true,
   circumstances: [],
   seconds: 0,
   async begin(run) {

@@ -5,7 +5,7 @@ import type { Disturbance } from '../run/scenario.ts';
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: ['key', 'server'],
-  endsFirst: true,
+  patchOnly: true,
   circumstances: [],
   seconds: 0,
   async begin(run) {

@@ -7,7 +7,7 @@ const KEY = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: ['key'],
-  endsFirst: true,
+  patchOnly: true,
   circumstances: [],
   seconds: 0,
   async begin(run) {

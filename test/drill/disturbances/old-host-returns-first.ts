@@ -11,7 +11,7 @@ const STOP_SECONDS = 25;
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: ['key', 'server'],
-  endsFirst: true,
+  patchOnly: true,
   circumstances: [],
   seconds: 0,
   async begin(run) {

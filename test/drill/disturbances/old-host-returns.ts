@@ -13,7 +13,7 @@ const KEY_FILE = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: ['key', 'server'],
-  endsFirst: true,
+  patchOnly: true,
   circumstances: [],
   seconds: 0,
   async begin(run) {

@@ -31,6 +31,8 @@ export interface Runtime {
   readonly disable: string;
   /** The node dies, and is then kept from starting by itself. */
   readonly failAndDisable: string;
+  /** Ends as soon as the agent keeps the node from starting. */
+  readonly awaitHold: string;
 }
 
 export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
@@ -53,6 +55,7 @@ export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
     failAndDisable: `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' >${dropIn}/give-up.conf
       ${disable}; systemctl kill -s KILL ${unit} || true
       sleep 1; rm ${dropIn}/give-up.conf; systemctl daemon-reload`,
+    awaitHold: `until [ -e /var/lib/hoodcloud/hold/${unit} ]; do sleep 0.01; done`,
   };
 }
 
@@ -96,5 +99,6 @@ export async function compose(forkd: Forkd, lab: HostLab, registry: TestRegistry
     disable,
     // Docker would record its own `kill` as a stop by hand.
     failAndDisable: `${disable}; pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`,
+    awaitHold: `until grep -qs 'heldPolicy": *{' /var/lib/hoodcloud/docker/forkd/service.json; do sleep 0.05; done`,
   };
 }

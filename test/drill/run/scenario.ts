@@ -36,8 +36,8 @@ export interface Disturbance extends Part {
    */
   readonly hits: readonly ('host' | 'key' | 'server' | 'chain')[];
   readonly needsRollout?: true;
-  /** It is over before the operation begins, so one operation is enough. `failover` gives the others a failed-over fleet. */
-  readonly endsFirst?: true;
+  /** It is over before the operation, or meets a step that all share. `failover` gives the others a failed-over fleet. */
+  readonly patchOnly?: true;
   /** What the properties must allow for while it lasts. Of one that hits a host, they hold for that host only. */
   readonly circumstances: readonly Circumstance[];
   /** How long it lasts; by default until the operation is over. */
