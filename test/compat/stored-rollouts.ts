@@ -45,7 +45,8 @@ async function storePaused(place: Place, chain: string): Promise<Stored> {
   await poll('the first node to be stopping', async () => hosts.some((host) => host.isClosing()));
   await site.hoodctl.does('rollout', 'pause', id, '--reason', 'upgrade of the control plane');
   for (const host of hosts) host.stopAtLast();
-  expect(await site.untilStatus(id, 'paused')).toMatchObject({ succeeded_nodes: 1 });
+  const rollout = await site.untilStatus(id, 'paused');
+  expect(rollout, JSON.stringify(await site.nodesOf(id))).toMatchObject({ succeeded_nodes: 1 });
   return { id, hosts };
 }
 
