@@ -139,13 +139,10 @@ export async function requireRestartable(service: ManagedService, ifDown: IfDown
   const name = service.parts.runtime.serviceName();
   const isDown = !status.wantedRunning || (await isCrashing(status, stableMs));
   if (ban !== null && !isDown) {
-    // Right after a failover this node is the only signer.
-    const advice = ban.holderRuns
-      ? 'stop one of them now with `hoodcloud-agent stop-node`'
-      : `make sure that ${ban.holder} is down, and try again when \`hoodctl signing\` shows that this node signs`;
+    // Right after a failover this node is the only signer, and the ban may not show that yet.
     throw new AgentError(
       'duplicate_key',
-      `${name} runs, and ${ban.holder} has loaded the same validator key: ${advice}`,
+      `${name} runs, and ${ban.holder} was last seen with the same validator key: check now whether ${ban.holder} runs. Only if both do, stop one with \`hoodcloud-agent stop-node\`. Try again when \`hoodctl signing\` shows one signer`,
     );
   }
   const newKey = isDown ? null : await service.parts.keys?.newKey();

@@ -69,12 +69,16 @@ describe('a validator whose key a standby has loaded', () => {
     expect(host.journal).toEqual([]);
   });
 
-  it.each([true, false])('advises a stop only if the standby is known to run: %s', async (holderRuns) => {
-    const { agent, ban } = await validator();
-    await ban(holderRuns);
-    const { errorCode, errorMessage } = await agent.send(UPGRADE, {});
-    expect([errorCode, errorMessage.includes('stop-node')]).toEqual(['duplicate_key', holderRuns]);
-  });
+  it.each([true, false])(
+    'advises no stop on a report that may be outdated (the standby ran: %s)',
+    async (holderRuns) => {
+      const { agent, ban } = await validator();
+      await ban(holderRuns);
+      const { errorCode, errorMessage } = await agent.send(UPGRADE, {});
+      expect(errorCode).toBe('duplicate_key');
+      expect(errorMessage).toContain('check now whether standby runs. Only if both do, stop one');
+    },
+  );
 
   it('cannot be started by its service manager, and stays down when the standby stops', async () => {
     const { agent, host, fail, ban, liftBan } = await validator();

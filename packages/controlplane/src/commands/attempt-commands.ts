@@ -50,7 +50,8 @@ export function resultOf(command: Pick<AgentCommandRow, 'result'> | null): Comma
 /** Why the agent left the node down, as a sentence; undefined if it did not, or did not say. */
 export function whyLeftDown(command: Pick<AgentCommandRow, 'result'> | null): string | undefined {
   const why = resultOf(command)?.stoppedBecause;
-  return why ? `It stays down, because ${why.slice(0, 500)}.` : undefined;
+  if (!why) return undefined;
+  return `The agent did not start it, because ${why.slice(0, 500)}. \`hoodctl node list\` shows whether it runs now.`;
 }
 
 /** Records that workflows have read the results of their attempts' finished commands. They never read a second one. */

@@ -2,7 +2,7 @@ import { isUnaccountedFor } from '@hoodcloud/domain/guards/start-ban';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
-import { hasLostKeys } from '@hoodcloud/domain/signing/signing-status';
+import { GETS_NO_BLOCKS, hasLostKeys } from '@hoodcloud/domain/signing/signing-status';
 import { turnCount } from '@hoodcloud/domain/signing/turns';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -150,9 +150,12 @@ function findingOf(
       : `At the last reading it was ${turnCount(missableBlocks, 'block')} from being jailed. `;
   const warning = (rival: string, has: string): string =>
     `${rival} has ${has} key and may still be signing. Do not start ${node} until ${rival} is stopped for certain.`;
+  const peers = cause.startsWith(GETS_NO_BLOCKS)
+    ? 'If it has no peers although its sentries work, restart it, because it may have given up on them. '
+    : '';
   const advice = holder
     ? warning(holder, 'taken over its')
-    : `${left}Read its log. ${silent ? warning(silent, 'the same') : 'Do not start its key on another host until this one is stopped for certain.'}`;
+    : `${left}Read its log. ${silent ? warning(silent, 'the same') : `${peers}Do not start its key on another host until this one is stopped for certain.`}`;
   return {
     incident: incidentOf('validator_not_signing', nodeId, why, advice, nodeId),
     lastsMs: isCertain ? NOT_SIGNING_MS : online && unit === 'epoch' ? UNKNOWN_EPOCHS_MS : UNKNOWN_MS,

@@ -158,7 +158,9 @@ it('a validator that is cut off while its chain goes on is not signing, although
   expect((await node.report(signs('SS'))).signing.summary).toBe(
     'Not signing: it gets no new blocks, and its chain is 7 ahead.',
   );
-  expect(await node.incidents()).toMatchObject([{ category: 'validator_not_signing' }]);
+  expect(await node.incidents()).toMatchObject([
+    { category: 'validator_not_signing', summary: expect.stringContaining('restart it') },
+  ]);
 });
 
 it('a halt keeps no node out of its pool, but a node that hangs while another advances leaves it', async () => {

@@ -1,6 +1,9 @@
 import type { Signing, SigningFacts, SigningStatus } from './signing.ts';
 import { isSigned, MARKS, MISS_LIMIT, missedInARow, missesMost, readTurns, TURNS_KEPT, turnCount } from './turns.ts';
 
+/** How the cause begins if a validator is cut off from its chain. */
+export const GETS_NO_BLOCKS = 'it gets no new blocks';
+
 /** What the rest of the heartbeat says about the validator's node. */
 export interface SignerNode {
   /** The component that signs is running. */
@@ -68,7 +71,7 @@ function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode):
   if (!node.isRunning) return [standing === null ? 'unknown' : 'not_signing', 'it is not running'];
   // An Ethereum validator may still attest through a fallback, but nobody votes on a block that they do not have.
   if (unit === 'block' && standing === 'active' && (node.leftBehind ?? 0) > MISS_LIMIT.block) {
-    return ['not_signing', `it gets no new blocks, and its chain is ${node.leftBehind} ahead`];
+    return ['not_signing', `${GETS_NO_BLOCKS}, and its chain is ${node.leftBehind} ahead`];
   }
   if (node.isStuck) return ['unknown', 'it sees no new blocks, so either the node or its chain has halted'];
   if (signing.currentTurn === null) return ['unknown', error ?? 'it is catching up'];
