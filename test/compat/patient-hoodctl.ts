@@ -12,16 +12,14 @@ export class PatientHoodctl extends Hoodctl {
   #queue: Promise<unknown> = Promise.resolve();
 
   override run(...words: string[]): Promise<CliAnswer> {
-    // A pause has to arrive before the stop that waits for it times out.
-    const turn = words[1] === 'pause' ? Promise.resolve() : this.#queue;
-    const answer = turn.then(async () => {
+    const answer = this.#queue.then(async () => {
       for (let attempt = 1; ; attempt += 1) {
         const result = await super.run(...words);
         if (attempt === ATTEMPTS || !result.stderr.includes('Next: try again in some seconds')) return result;
         await sleep(PAUSE_MS);
       }
     });
-    this.#queue = Promise.allSettled([this.#queue, answer]);
+    this.#queue = Promise.allSettled([answer]);
     return answer;
   }
 
