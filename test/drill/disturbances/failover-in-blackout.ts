@@ -28,8 +28,9 @@ export const disturbance: Disturbance = {
     await old.boot();
     await run.wait(60); // the longest pause between two tries of the standby's agent
     await standby.heal();
-    await run.sees(90, ({ said }) => said?.nodes.standby?.state === 'healthy');
-    await retireValidator(run, runtime.stop);
+    const hasTakenOver = await run.sees(90, ({ said }) => said?.nodes.standby?.state === 'healthy');
+    // Where no release can run, the validator has crashed too, and only `stop-node` leaves a trace then.
+    await retireValidator(run, hasTakenOver ? runtime.stop : 'hoodcloud-agent stop-node forkd');
     for (const end of ends) end();
     return undefined;
   },

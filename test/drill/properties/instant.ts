@@ -20,6 +20,8 @@ interface Past {
   readonly signedHeight: number;
   readonly restartedAt: number;
   readonly wasCalledReady: boolean;
+  /** It has run since the rollout said that leaving it stopped had cost nothing. */
+  readonly ranUnharmed: boolean;
 }
 
 const NO_PAST: Past = {
@@ -29,6 +31,7 @@ const NO_PAST: Past = {
   signedHeight: 0,
   restartedAt: Number.NEGATIVE_INFINITY,
   wasCalledReady: false,
+  ranUnharmed: false,
 };
 
 /** One sample, with what follows from the samples before it. */
@@ -106,6 +109,7 @@ export class Instant {
     const past = this.past(name);
     const { at, said } = this.sample;
     const isSameRelease = (node.release ?? past.release) === past.release;
+    const isUnharmed = said?.rollout?.unharmed?.includes(name) === true;
     const hasRestarted = node.release !== null && node.process !== past.process;
     return {
       process: node.release === null ? past.process : node.process,
@@ -113,6 +117,7 @@ export class Instant {
       keyFile: node.keyFile ?? past.keyFile,
       signedHeight: Math.max(node.signedHeight ?? 0, past.signedHeight),
       restartedAt: !isSameRelease ? NO_PAST.restartedAt : hasRestarted ? at : past.restartedAt,
+      ranUnharmed: said === null ? past.ranUnharmed : isUnharmed && (past.ranUnharmed || node.height !== null),
       wasCalledReady:
         past.wasCalledReady ||
         (said?.rollout?.version === this.history.fork?.release && said?.rollout?.readyForFork.includes(name) === true),

@@ -107,6 +107,14 @@ describe('the properties', () => {
     if (excuse) expect(faultsOf(historyWith(change, { ...more, ...excuse }))).not.toContain(fault);
   });
 
+  it('do not charge an upgrade with a crash of a node that has run since', () => {
+    const change = (sample) => {
+      rollout({ unharmed: ['rpc'] })(sample);
+      if (sample.at > 40) rpc(DOWN)(sample);
+    };
+    expect(faultsOf(historyWith(change))).not.toContain('called-unharmed');
+  });
+
   it('have no rule without a planted fault', () => {
     expect(PLANTED.map(([fault]) => fault)).toEqual(Object.values(PROPERTIES).flatMap(Object.keys));
   });

@@ -57,9 +57,10 @@ export const trueWords: Property = {
     );
   }),
   'called-unharmed': aboutNodes(
-    ({ sample }, name, { process }) =>
+    (now, name, { process }) =>
       process === null &&
-      sample.said?.rollout?.unharmed?.includes(name) &&
+      !now.past(name).ranUnharmed &&
+      now.sample.said?.rollout?.unharmed?.includes(name) &&
       'is down, and is shown as having lost nothing',
   ),
   'wrong-metrics': whileHeard({
