@@ -19,7 +19,8 @@ const SAMPLES: Readonly<Record<string, RegExp>> = {
   contract:
     /adapter the (hold|backup) |is installed once|are two answers|is refused when|is not started|never killed|says why/,
   layer: /never go backwards|cache of 20/,
-  compose: /has one container after an upgrade|after compose down|just before its|before:start_node|nobody confirms/,
+  compose:
+    /has one container after an upgrade|after compose down|just before its|before:start_node|nobody confirms|policy back/,
   status: /was locked|has crashed when it exited|names its copy|a busy Docker|is named only if/,
 };
 

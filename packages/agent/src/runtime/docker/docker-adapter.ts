@@ -112,7 +112,7 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     this.#hashes = parts.hashes;
     const record = new ServiceRecordFile(join(folder, 'service.json'));
     const exits = new ExitRecord(engine, join(folder, 'last-exit.json'));
-    this.#hold = new ContainerHold(name, engine, record);
+    this.#hold = new ContainerHold(name, engine, record, exits);
     this.#service = new ContainerService({ name, engine, instances, record, hold: this.#hold, exits });
     this.#swap = new ContainerSwap(engine, instances);
     const history = new ImageHistory(join(folder, 'image-history.json'));

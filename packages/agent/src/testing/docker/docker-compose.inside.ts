@@ -149,6 +149,17 @@ describe('a node of a Compose project', () => {
     expect(await node.containers()).toEqual([`${NODE} created`]);
   });
 
+  it.each([
+    ['crash', `kill -KILL $(docker inspect -f '{{.State.Pid}}' ${NODE}); docker wait ${NODE}`],
+    ['stop', `docker stop ${NODE}`],
+  ])('was left stopped, and has a %s before it gets its restart policy back', async (end, script) => {
+    await compose('stop');
+    await node.agent.upgrade(v2);
+    await startByHand();
+    await sh(script);
+    expect(await node.agent.adapter().status()).toMatchObject({ crashed: end === 'crash', autostart: 'enabled' });
+  });
+
   it('is upgraded although it is taken down or pruned between the stop and the start', async () => {
     const at = {
       'after:stop_node': () => compose('down'),

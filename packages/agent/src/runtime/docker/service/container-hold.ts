@@ -1,6 +1,7 @@
 import type { RestartPolicy } from '../api/container-inspect.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { nullOnStatus } from '../api/docker-error.ts';
+import type { ExitRecord } from './container-exit.ts';
 import { neverRan } from './container-state.ts';
 import { isNo, NO_RESTART, policyOf, setRestartPolicy } from './restart-policy.ts';
 import type { ServiceRecord, ServiceRecordFile } from './service-record.ts';
@@ -10,11 +11,13 @@ export class ContainerHold {
   readonly #name: string;
   readonly #engine: DockerApi;
   readonly #record: ServiceRecordFile;
+  readonly #exits: ExitRecord;
 
-  constructor(name: string, engine: DockerApi, record: ServiceRecordFile) {
+  constructor(name: string, engine: DockerApi, record: ServiceRecordFile, exits: ExitRecord) {
     this.#name = name;
     this.#engine = engine;
     this.#record = record;
+    this.#exits = exits;
   }
 
   /** Records the operator's policy before changing it, so that a crash in between loses nothing. */
@@ -58,6 +61,10 @@ export class ContainerHold {
     const view = await this.#engine.container(owedPolicy.containerId);
     if (view !== null && neverRan(view)) return;
     if (view !== null) await setRestartPolicy(this.#engine, view, owedPolicy.policy);
+    // Judged by the policy that it has now, a crash of its first run would look like a stop by its operator.
+    const after = await this.#engine.container(owedPolicy.containerId);
+    if (after !== null && !after.State.Running && after.RestartCount === 0)
+      await this.#exits.of({ ...after, HostConfig: { ...after.HostConfig, RestartPolicy: NO_RESTART } });
     await this.#record.change({ owedPolicy: null });
   }
 
