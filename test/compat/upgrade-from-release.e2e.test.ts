@@ -13,7 +13,10 @@ const AGENTS = ['old', 'new'] as const;
 type Agents = (typeof AGENTS)[number];
 const IN_ORDER = { concurrent: false };
 
-describe.each(RELEASES)('what %s stored', { concurrent: true }, (release) => {
+// The full run has many more hosts, and an overloaded old server takes no pause before a stop times out.
+const concurrent = byRun({ sample: true, full: false });
+
+describe.each(RELEASES)('what %s stored', { concurrent }, (release) => {
   // In `npm test`, a release stores only what it added. The calendar and server backups came with 0.2.0.
   const isFirst = release === '0.1.0';
   const hasRollouts = byRun({ sample: isFirst, full: true });
