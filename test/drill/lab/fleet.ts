@@ -85,9 +85,17 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
     await site.beTrustedBy(host(name), 'hoodcloud-agent');
     const flags = await options.equip(host(name), runtime);
     await until(`a block on ${name}`, async () => (await height(node(name).rpcUrl)) > 1);
-    await host(name).sh(
-      `${server.joinLine} --chain ${CHAIN} ${SENTRIES.includes(name) ? '--node-type sentry' : ''} ${flags}`,
-    );
+    const line = `${server.joinLine} --chain ${CHAIN} ${SENTRIES.includes(name) ? '--node-type sentry' : ''} ${flags}`;
+    try {
+      await host(name).sh(line);
+    } catch (error) {
+      // Another disturbance may have stopped the server.
+      if (name !== SPARE || !/ECONNREFUSED|Failed to connect/.test(String(error))) throw error;
+      await host(name).sh(
+        `curl -sk --retry 36 --retry-delay 5 --retry-connrefused https://${server.host.ip}:9090/ca.pem`,
+      );
+      await host(name).sh(line);
+    }
     ours.push(host(name));
   };
   await Promise.all([...OTHERS.map((name) => systemd(forkd, site).install(host(name), node(name))), ...OURS.map(add)]);

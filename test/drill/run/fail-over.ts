@@ -31,7 +31,8 @@ export async function retireValidator(run: Run, takeDown: string): Promise<void>
 export async function promoteStandby(run: Run): Promise<number> {
   const { runtime, host } = run.fleet;
   const end = run.declare('rekeyed', 'standby');
-  await host('standby').sh(runtime.stop);
+  // systemd cancels a stop, and says so, if the agent starts the unit at that moment.
+  await host('standby').sh(`${runtime.stop} || ${runtime.stop}`);
   await copyKey(run);
   await run.wait(15); // a person is no script
   const { code } = await host('standby').exec('sh', '-c', runtime.start);
