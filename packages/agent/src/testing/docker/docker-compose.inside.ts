@@ -136,7 +136,8 @@ describe('a node of a Compose project', () => {
   );
 
   it.each([
-    ['another node has its key', [{ binaryName: NODE, holder: 'standby', holderRuns: true }], 'standby has loaded'],
+    // A start under a ban does not count, because a start that counts ends the ban.
+    ['another node has its key', [{ binaryName: NODE, holder: 'standby', holderRuns: true }], 'it was stopped'],
     ['nobody confirms that its key is unused', [], 'has not confirmed'],
   ])('was stopped, and is not started again if %s', async (_, bans, why) => {
     await compose('stop');
