@@ -67,7 +67,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     why: 'An upgrade exits with 0 although it has left a node behind, or has undone it.',
     faults: ['false-success'],
-    where: /coordinated-restart,(?!good)/,
+    where: /coordinated-restart,(?!good)|fork.*,old-build,.*failover/,
     shownBy: 'compose,coordinated-restart,loses-key,starved-cpu@swap:first',
   },
   {

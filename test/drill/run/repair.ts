@@ -47,6 +47,15 @@ export async function repair(run: Run): Promise<void> {
     ({ output } = await run.type(fix, { goal }));
   }
   await retryAsAdvised(run, output);
+  await startLeftStopped(run, output);
+}
+
+/** An upgrade starts neither of two nodes that are down with one key. The operator knows which one is to sign. */
+async function startLeftStopped(run: Run, output: string): Promise<void> {
+  for (const [, node = ''] of output.matchAll(/! (\S+) +succeeded.*was left stopped/g)) {
+    if (run.latest.nodes[node]?.process !== null || !instantsOf(run.history).at(-1)?.troubles.has(node)) continue;
+    await run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: run.fleet.host(node), isAdvised: true });
+  }
 }
 
 /** A validator that crashes between the plan and its turn is started only on the operator's word. */
