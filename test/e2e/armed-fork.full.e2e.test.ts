@@ -18,6 +18,7 @@ const MINUTE = 60_000;
 const PLAN = 'V2 Lambda';
 /** Enough to patch four nodes one after the other before the patch would be canceled. */
 const BLOCKS_AHEAD = 110;
+const BLOCK_MS = 1500;
 
 // The tests share one chain and run in order.
 describe.skipIf(!hostsAvailable())('four validators that are armed for a fork', { timeout: 15 * MINUTE }, () => {
@@ -59,6 +60,8 @@ describe.skipIf(!hostsAvailable())('four validators that are armed for a fork', 
 
   it('take an urgent patch by one command, and stay armed', async () => {
     await fleet.offerBinary(patch, {});
+    // The average begins with the time between two heartbeats, and needs more blocks to settle than this chain has.
+    await fleet.plane.db.updateTable('chain_heights').set({ block_interval_ms: BLOCK_MS }).execute();
     await fleet.chain.resume();
     await fleet.plane.hoodctl.does('upgrade', CHAIN, patch.release, '--strategy', 'rolling', '--yes');
     await fleet.untilHealthy(patch.release);
