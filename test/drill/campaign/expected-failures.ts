@@ -22,6 +22,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
   },
   {
+    why: 'A chain counts as halted when none of our nodes runs, and that pauses the release which would repair them.',
+    faults: ['called-halted'],
+    where: /all-stopped/,
+    shownBy: 'systemd,patch,good,all-stopped@before:validator',
+  },
+  {
     why: 'No incident exists for a host without a validator that is offline.',
     faults: ['no-page'],
     where: /partition@\w+:(?!validator)/,

@@ -63,6 +63,13 @@ export const trueWords: Property = {
       now.sample.said?.rollout?.unharmed?.includes(name) &&
       'is down, and is shown as having lost nothing',
   ),
+  'called-halted': {
+    seconds: 0,
+    find: (now) =>
+      now.deeds
+        .filter(({ output }) => output?.includes('The chain has been halted') && !hasEverHalted(now))
+        .map(({ text }) => ['chain', `"${text}" says that the chain has halted, and it never has`]),
+  },
   'wrong-metrics': whileHeard({
     seconds: NOTICE_SECONDS,
     find: ({ sample: { said } }) => {
@@ -103,6 +110,11 @@ export const trueWords: Property = {
     },
   },
 };
+
+function hasEverHalted(now: Instant): boolean {
+  for (let one: Instant | undefined = now; one; one = one.previous) if (one.troubles.has('chain')) return true;
+  return false;
+}
 
 /** A node that is not running is judged by the release that it last ran, unless it was stopped or has been replaced. */
 function shortOf(now: Instant, { nodes, state }: Goal): string[] {
