@@ -1,4 +1,5 @@
 import { FORKD_ON_HOST, setPauseAfter } from '@hoodcloud/testkit/chains/sdk-chain-host';
+import { AGENT_ON_HOST } from '@hoodcloud/testkit/host-lab/agent-on-host';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -94,6 +95,8 @@ describe.skipIf(!hostsAvailable())('on a Cosmos SDK chain that jails after 50 mi
     for (const word of [validator.host.name, full.host.name, validator.validator.address])
       expect(summary).toContain(word);
 
+    // Its agent would keep the copy down if it looked in the middle of the restart.
+    await full.host.must('systemctl', 'stop', AGENT_ON_HOST.unit);
     // The copy votes against the blocks that the original votes for.
     await setPauseAfter(full.host, 0);
     await restart(full, `echo '${AHEAD.replace('1000000', '0')}' >${STATE}`);
