@@ -63,6 +63,7 @@ describe.skipIf(!hostsAvailable())("three CometBFT nodes behind the manual's HAP
     Promise.all(pool.map(async ({ host }) => (await fetch(`http://${host.ip}:9180/ready`)).text()));
   const allReady = () =>
     until('the pool to be ready', async () => (await readiness()).every((one) => one === 'ready\n'));
+  const allInPool = () => until('HAProxy to take the node back', async () => /3 active[^\n]*\n$/.test(balancerLog));
 
   /** Sends up to 20 requests a second during `work`. An answer's age counts from the highest block known before it was asked for. */
   async function underRequests(work: () => Promise<unknown>) {
@@ -130,6 +131,7 @@ describe.skipIf(!hostsAvailable())("three CometBFT nodes behind the manual's HAP
       await hoodctl.does('rollout', 'rollback', 'latest', '--reason', 'shown to work');
       await ends('rolled_back', fleet.old.sha256);
       await allReady();
+      await allInPool();
     });
     expect(Math.min(...seen.leftInPool), balancerLog).toBe(2);
     expect(seen.blocks).toBeGreaterThan(30);
@@ -152,7 +154,7 @@ describe.skipIf(!hostsAvailable())("three CometBFT nodes behind the manual's HAP
       await pool[0].host.must('node', AGENT_ON_HOST.program, 'stop-node', 'cometbft');
       // It is a validator, and nobody can confirm that its key is unused.
       await pool[0].host.must('node', AGENT_ON_HOST.program, 'start-node', 'cometbft', '--force');
-      await until('HAProxy to take the node back', async () => /3 active[^\n]*\n$/.test(balancerLog));
+      await allInPool();
       const { height } = await statusOf(url);
       await until('another block', async () => (await statusOf(url)).height > height);
     });
