@@ -49,11 +49,14 @@ describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed packag
       await until('blocks on each chain', async () => (await heights()).every((one) => one > 1));
       const nodes = async (): Promise<NodeView[]> =>
         JSON.parse(await operator.must('hoodctl', 'node', 'list', '--output', 'json'));
+      const healthy = async () =>
+        (await nodes()).filter(({ display_state }) => display_state === 'healthy').length === 3;
 
       await lab.type(operator, tutorial.command('npm install', { ...AS_ROOT, './$(npm pack --silent)': TARBALL }));
       const installed = await lab.type(operator, tutorial.command('server install', AS_ROOT));
       const [, line = ''] = /It contains a secret\.\n\n(.+)/.exec(installed) ?? [];
       await Promise.all(Object.values(hosts).map((host) => lab.type(host, line)));
+      await untilOrExplain('the nodes to be shown as the tutorial says', healthy, nodes);
       await operator.sh(tutorial.command('name-version', { NODE: hosts.ethereum.name }));
       const forkd = `${tutorial.command('--github', { mychain: 'forkd', 'v2.0.0': 'v2' })} --yes`;
       expect(await lab.type(operator, forkd)).toMatch(/^Completed/m);
@@ -71,8 +74,6 @@ describe.skipIf(!hostsAvailable())("a newcomer's path, with the installed packag
       await until('a new block on each chain', async () =>
         (await heights()).every((now, at) => now > (after[at] ?? 0)),
       );
-      const healthy = async () =>
-        (await nodes()).filter(({ display_state }) => display_state === 'healthy').length === 3;
       await untilOrExplain('three healthy nodes', healthy, nodes);
       expect(await lab.type(operator, forkd)).toContain('Nothing to do');
 
