@@ -35,9 +35,12 @@ export async function loadSharedKeys(db: Db, chain?: string): Promise<SharedKeys
   return rows.map(({ members, ...keys }) => ({ ...keys, holders: members.flatMap((one) => holders.get(one) ?? []) }));
 }
 
-/** Its upgrade has started it already, so if it is stopped now, that was a person. */
-export const IS_IN_CHECK = sql`exists (
-  select from health_validations v where v.node_id = n.id and v.binary_name = c.binary_name and v.status = 'open')`;
+/**
+ * Its upgrade has started it already, so if it is stopped now, that was a person. `is true` makes Postgres hash the open
+ * checks once. With stale statistics, a join scans them all for each node.
+ */
+export const IS_IN_CHECK = sql`(((n.id, c.binary_name) in (
+  select v.node_id, v.binary_name from health_validations v where v.status = 'open')) is true)`;
 
 /** Its runtime does not answer, so it may well run. */
 export const IS_UNREADABLE = sql`coalesce(starts_with(c.health_error, ${UNREADABLE}), false)`;
