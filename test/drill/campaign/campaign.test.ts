@@ -33,7 +33,9 @@ it('plays a disturbance that is over before the operation with a patch only', ()
 it('aims no second disturbance at the nodes of a failover, or at a fork that is called off', () => {
   const drawn = Array.from({ length: 500 }, (_, seed) => nextScenario(catalog, new Set(), String(seed)));
   const hitting = (part) => (strike) => catalog.disturbances.get(strike.disturbance).hits.includes(part);
-  const beside = drawn.flatMap(({ strikes }) => (strikes.some(hitting('key')) ? strikes.filter(hitting('host')) : []));
+  const beside = drawn.flatMap(({ strikes }) =>
+    strikes.filter(hitting('host')).filter((one) => strikes.some((other) => other !== one && hitting('key')(other))),
+  );
   expect(new Set(beside.map(({ target }) => target))).toEqual(new Set(['sentry-1', 'rpc']));
   const calledOff = drawn.filter((one) => /(cancel|pause)@armed/.test(nameOf(one))).flatMap(({ strikes }) => strikes);
   expect(new Set(calledOff.map(({ moment }) => moment))).toEqual(new Set(['before', 'armed']));
