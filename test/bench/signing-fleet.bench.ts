@@ -3,9 +3,9 @@ import { ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { openDatabase, openPool } from '@hoodcloud/controlplane/db/database';
 import { migrate } from '@hoodcloud/controlplane/db/migrate';
 import { ChainEvaluators } from '@hoodcloud/controlplane/health/chain-evaluators';
+import { conditionIncidents } from '@hoodcloud/controlplane/health/condition-incidents';
 import { duplicateKeys } from '@hoodcloud/controlplane/health/duplicate-keys';
 import { type ReceivedHeartbeat, storeHeartbeats } from '@hoodcloud/controlplane/health/heartbeat-ingest';
-import { validatorIncidents } from '@hoodcloud/controlplane/health/validator-incidents';
 import { componentReport } from '@hoodcloud/controlplane/testing/gateway/wire-agent';
 import { chainHealth } from '@hoodcloud/controlplane/testing/health/health-fixture';
 import { insertFleet } from '@hoodcloud/testkit/fleet-simulator/insert-fleet';
@@ -77,7 +77,7 @@ async function startFleet(signs: boolean): Promise<Fleet> {
   const postmaster = await numberOf(`select split_part(pg_read_file('postmaster.pid'), E'\\n', 1) as n`);
   const spent = (): number => treeCpuSeconds(postmaster) + cpuSeconds(process.pid);
   const evaluators = new ChainEvaluators(() => Promise.resolve(chainHealth()), SILENT);
-  const loops = [validatorIncidents({ db }), duplicateKeys({ db })];
+  const loops = [conditionIncidents({ db }, evaluators), duplicateKeys({ db })];
   return {
     async beat(round) {
       const sent = sessions.map((session, index) => ({ session, bytes: reportOf(index, round, signs) }));

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { dryRunQuerySchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { chainHealthSchema } from '../files/chain-profile.ts';
 import { platformArtifactSchema } from '../files/manifest-artifacts.ts';
+import { conditionSchema } from './conditions.ts';
 import { forkSchema } from './fork.ts';
 import { rolloutSchema } from './rollout-views.ts';
 import { artifactKindField } from './view-fields.ts';
@@ -88,11 +89,12 @@ export const chainSchema = z
     height_grew_at: timestampSchema
       .nullable()
       .describe('When `best_height` last increased; null if no height was ever reported.'),
+    conditions: z.array(conditionSchema).optional().describe('`Advancing`: whether the chain makes new blocks.'),
     halted: z
       .boolean()
       .describe(
         'Whether the height has not increased for longer than ' +
-          '`max_block_interval_seconds`. False if the height is unknown.',
+          '`max_block_interval_seconds`. False if the height is unknown, or if no node runs.',
       ),
     active: z
       .object({

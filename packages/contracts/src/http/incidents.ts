@@ -23,6 +23,9 @@ export const INCIDENT_CATEGORIES = [
   'duplicate_key',
   'crash_loop',
   'upgrade_regressed',
+  'chain_halted',
+  'host_offline',
+  'node_unhealthy',
 ] as const;
 /** The default location of the runbooks, in the source tree. */
 export const DEFAULT_RUNBOOKS = 'docs/runbooks';

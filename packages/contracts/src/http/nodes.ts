@@ -16,6 +16,7 @@ import {
   uuidSchema,
 } from '../common/fields.ts';
 import { checkpointSchema } from './checkpoints.ts';
+import { conditionSchema } from './conditions.ts';
 import { nodeHoldSchema } from './node-holds.ts';
 import { missedTurnsSchema, signingSchema } from './signing.ts';
 import { artifactKindField } from './view-fields.ts';
@@ -146,6 +147,12 @@ export const nodeSchema = z
         'A one-word summary: `state` unless that is `healthy`, then any ' +
           'problem in `application_health`, then any in `sync_status`. It is `unknown` if `state` is `syncing` and ' +
           '`sync_status` is not, as for a node that does not answer its probes.',
+      ),
+    conditions: z
+      .array(conditionSchema)
+      .optional()
+      .describe(
+        '`Connected`, `Running`, `Healthy`, `Synced` and, for a validator, `Signing`. `state` follows from them.',
       ),
     application_health: z
       .enum(APPLICATION_HEALTHS)

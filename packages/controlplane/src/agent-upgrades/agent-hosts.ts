@@ -1,3 +1,4 @@
+import { TRUE } from '@hoodcloud/domain/conditions/condition';
 import type { ServedNode } from '@hoodcloud/domain/node/agent-upgrade';
 import {
   AGENT_BINARY_NAME,
@@ -8,6 +9,7 @@ import {
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
+import { loadUnwell } from '../nodes/node-conditions.ts';
 import { holdViews } from '../nodes/node-holds.ts';
 import { loadShippedAgents } from '../nodes/shipped-agents.ts';
 
@@ -22,7 +24,7 @@ export interface AgentHost {
   hasValidator: boolean;
 }
 
-interface Row extends Omit<ServedNode, 'held'> {
+interface Row extends Omit<ServedNode, 'held' | 'healthy'> {
   readonly hostKey: string;
   readonly hostname: string;
   readonly platform: string | null;
@@ -38,7 +40,6 @@ export async function loadAgentHosts(db: Db): Promise<AgentHost[]> {
     select n.id, n.name, n.chain_profile_id as chain, n.platform, n.agent_checksum as checksum,
            coalesce(s.agent_version, n.agent_version) as version, n.agent_capabilities as capabilities,
            n.observe_only as "observeOnly", n.node_type = 'validator' as "isValidator",
-           n.application_health = 'ok' as healthy,
            coalesce(nullif(s.boot_id, '') || s.hostname, n.id::text) as "hostKey",
            coalesce(nullif(s.hostname, ''), n.name) as hostname,
            coalesce(s.is_open and n.last_heartbeat_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000}), false) as online,
@@ -60,9 +61,12 @@ export async function loadAgentHosts(db: Db): Promise<AgentHost[]> {
     rows.map(({ id }) => id),
     new Date(),
   );
+  const unwell = await loadUnwell(db, new Date(), sql`n.removed_at is null`);
   const hosts = new Map<string, AgentHost>();
   for (const row of rows) {
-    const node = { ...row, held: holds.get(row.id)?.some(({ kind }) => kind === 'hold') ?? false };
+    const { Healthy = TRUE, Signing = TRUE } = unwell.get(row.id)?.conditions ?? {};
+    const healthy = Healthy.status === 'true' && Signing.status !== 'false';
+    const node = { ...row, healthy, held: holds.get(row.id)?.some(({ kind }) => kind === 'hold') ?? false };
     const host = hosts.get(row.hostKey);
     if (host) {
       host.nodes.push(node);

@@ -2,19 +2,20 @@ import type { ChainProfile } from '@hoodcloud/contracts/files/chain-profile';
 import { forkOf } from '@hoodcloud/contracts/files/manifest-fork';
 import type { ChainFileView, ChainView, ManifestView } from '@hoodcloud/contracts/http/chains';
 import { isDefinition, isSafeName } from '@hoodcloud/domain/chain-config/chain-paths';
-import { isHalted } from '@hoodcloud/domain/health/chain-height';
+import { chainAdvancing } from '@hoodcloud/domain/health/chain-height';
 import { ANY_NODE_TYPE } from '@hoodcloud/domain/node/node-types';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { timestamp, timestampOrNull } from '../http/views.ts';
+import { conditionView, timestamp, timestampOrNull } from '../http/views.ts';
 import type { ChainFiles, ChainReaders } from '../manifests/chain-files.ts';
 import { problemsOf } from '../manifests/file-reader.ts';
 import type { InspectedManifest } from '../manifests/manifest-reader.ts';
 import type { ConfigSnapshots } from '../manifests/snapshot/config-snapshots.ts';
 import type { LoadResult } from '../manifests/snapshot/snapshot-loader.ts';
 import type { StoredSnapshot } from '../manifests/snapshot/snapshot-store.ts';
-import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
+import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
+import { isUnobserved } from '../nodes/node-conditions.ts';
 
 export interface ChainSources {
   readonly db: Db;
@@ -81,20 +82,20 @@ interface ChainRow {
   readonly owner_type: 'rollout' | 'rollout_group' | null;
   readonly owner_id: string | null;
   /** The control plane is just back from an outage, so an old height does not mean that the chain has halted. */
-  readonly recovering: boolean;
+  readonly unobserved: boolean;
 }
 
 async function chainRows(db: Db): Promise<ReadonlyMap<string, ChainRow>> {
-  const heardSince = new Date(Date.now() - OFFLINE_AFTER_MS);
-  const { rows } = await sql<Omit<ChainRow, 'recovering'>>`
-    select n.*, h.best_height, h.grew_at, h.confirmed, a.owner_type, a.owner_id
+  const now = new Date();
+  const { rows } = await sql<ChainRow>`
+    select n.*, h.best_height, h.grew_at, h.confirmed, a.owner_type, a.owner_id, ${isUnobserved(now)} as unobserved
       from (select chain_profile_id, count(*)::int as nodes,
-                   (count(*) filter (where last_heartbeat_at > ${heardSince}))::int as online
+                   (count(*) filter (where ${onlineAt(now)}))::int as online
               from nodes where removed_at is null group by chain_profile_id) n
       left join chain_heights h using (chain_profile_id)
       left join active_chains a using (chain_profile_id)`.execute(db);
-  const recovering = isRecovering(await silenceCountsFrom(db, new Date()), Date.now());
-  return new Map(rows.map((row) => [row.chain_profile_id, { ...row, recovering }]));
+  const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
+  return new Map(rows.map((row) => [row.chain_profile_id, { ...row, unobserved: row.unobserved || recovering }]));
 }
 
 async function chainView(
@@ -166,14 +167,17 @@ function ofRow(chainProfileId: string, profile: ChainProfile | null, row: ChainR
     bestHeight: row?.best_height ?? null,
     heightGrewAt: row?.grew_at?.getTime() ?? null,
     maxBlockIntervalMs: seconds === undefined ? null : seconds * 1000,
+    isUnobserved: row?.unobserved ?? true,
   };
+  const advancing = chainAdvancing(height, Date.now());
   return {
     nodes: row?.nodes ?? 0,
     nodes_online: row?.online ?? 0,
     best_height: height.bestHeight,
     ...(row?.confirmed != null && { height_confirmed: row.confirmed }),
     height_grew_at: timestampOrNull(row?.grew_at ?? null),
-    halted: isHalted(height, Date.now()) && !row?.recovering,
+    conditions: [conditionView('Advancing', advancing, advancing.status === 'true' ? null : row?.grew_at)],
+    halted: advancing.status === 'false',
     active: row?.owner_type && row.owner_id ? { type: row.owner_type, id: row.owner_id } : null,
   };
 }

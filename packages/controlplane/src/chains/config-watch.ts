@@ -1,9 +1,8 @@
 import { reason } from '@hoodcloud/domain/reasons/reasons';
-import type { Database, Db } from '../db/database.ts';
+import type { Database } from '../db/database.ts';
 import { storableText } from '../db/storable-json.ts';
 import type { Reconciler } from '../feature/feature.ts';
-import { resolveIncident } from '../incidents/incident-service.ts';
-import { openIncident, restateIncident } from '../incidents/open-incident.ts';
+import { type Finding, LastingIncidents } from '../incidents/lasting-incidents.ts';
 import type { ConfigSnapshots } from '../manifests/snapshot/config-snapshots.ts';
 import { STORED_FILES_CHANNEL } from '../manifests/stored-files.ts';
 
@@ -22,31 +21,17 @@ interface Fault {
  * must last for one interval, because a sync passes through bad states.
  */
 export function configWatch(db: Database, snapshots: ConfigSnapshots, intervalMs: number): Reconciler {
-  let firstSeen = new Map<string, number>();
+  const whenOver = 'The chain files have no errors any more.';
+  const incidents = new LastingIncidents({ actor: ACTOR, categories: ['config_invalid'], whenOver });
   return {
     name: 'config-watch',
     intervalMs,
     wokenBy: STORED_FILES_CHANNEL,
     run: async (now) => {
       const faults = await loadFaults(snapshots);
-      firstSeen = new Map([...faults.keys()].map((key) => [key, firstSeen.get(key) ?? now.getTime()]));
-      const open = await db
-        .selectFrom('incidents')
-        .select(['id', 'dedupe_key', 'summary'])
-        .where('category', '=', 'config_invalid')
-        .where('status', '<>', 'resolved')
-        .execute();
-      for (const [key, fault] of faults) {
-        if (now.getTime() - (firstSeen.get(key) ?? 0) < intervalMs) continue;
-        if (open.some((it) => it.dedupe_key === key && it.summary === summaryOf(fault))) continue;
-        await db.transaction().execute((tx) => report(tx, key, fault));
-      }
+      const findings = [...faults].map(([key, fault]) => ({ ...findingOf(key, fault), lastsMs: intervalMs }));
       // While the source is down, nothing is known about the files of a chain.
-      const fixed = faults.has(SOURCE_KEY) ? [] : open.filter(({ dedupe_key: key }) => !faults.has(key ?? ''));
-      for (const { id } of fixed) {
-        const request = { id, actor: ACTOR, reason: 'The chain files have no errors any more.' };
-        await db.transaction().execute((tx) => resolveIncident(tx, request));
-      }
+      await incidents.update(db, findings, now, () => faults.has(SOURCE_KEY));
       return 0;
     },
   };
@@ -66,25 +51,16 @@ async function loadFaults(snapshots: ConfigSnapshots): Promise<Map<string, Fault
   return new Map(faults.map((fault) => [`${SOURCE_KEY}:${fault.chain}`, fault]));
 }
 
-function firstError({ errors }: Fault): string {
-  return storableText(errors[0] ?? '', 500);
-}
-
-function summaryOf(fault: Fault): string {
-  const more = fault.errors.length > 1 ? ` (and ${fault.errors.length - 1} more)` : '';
-  return `${firstError(fault)}${more}. The last valid files, if any, stay in force.`;
-}
-
-async function report(tx: Db, dedupeKey: string, fault: Fault): Promise<void> {
+function findingOf(dedupeKey: string, fault: Fault): Finding {
   const errors = fault.errors.slice(0, MAX_ERRORS).map((error) => storableText(error, 500));
-  const text = { summary: summaryOf(fault), details: { chain_profile_id: fault.chain, errors } };
-  const id = await openIncident(tx, {
-    ...text,
+  const [error = ''] = errors;
+  const more = fault.errors.length > 1 ? ` (and ${fault.errors.length - 1} more)` : '';
+  return {
     category: 'config_invalid',
     severity: 'warning',
     dedupeKey,
-    reason: reason('config_invalid', { error: firstError(fault) }),
-    actor: ACTOR,
-  });
-  await restateIncident(tx, id, text);
+    summary: `${error}${more}. The last valid files, if any, stay in force.`,
+    reason: reason('config_invalid', { error }),
+    details: { chain_profile_id: fault.chain, errors },
+  };
 }

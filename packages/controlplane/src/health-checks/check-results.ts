@@ -77,7 +77,7 @@ export async function endCatchUps(tx: Db): Promise<{ rollout_id: string; active:
       from nodes n, rollouts o
      where v.catch_up_by is not null and n.id = v.node_id and o.id = v.rollout_id
        and (n.state in ('terminated', 'failed') or o.status not in ('running', 'paused')
-            or (select bool_and(h.judged ->> 'sync_status' = 'synced')
+            or (select bool_and(h.judged ->> 'sync_status' = 'synced' and not h.judged ? 'lagging')
                   from (select judged from node_heartbeats where node_id = n.id order by received_at desc limit 3) h))
     returning v.rollout_id, o.status in ('running', 'paused') as active`.execute(tx);
   return rows;

@@ -205,6 +205,7 @@ function worstOf(all: readonly ComponentEvaluation[]): Omit<ComponentEvaluation,
     sync_status: WORST_SYNC.find((one) => all.some((it) => it.sync_status === one)) ?? 'unknown',
     ready: readiness.length === 0 ? null : readiness.every(Boolean),
     ...(unmet.length > 0 && { unmet }),
+    ...(all.some(({ lagging }) => lagging) && { lagging: true }),
     ...(errors.length > 0 && { error: errors.join('; ') }),
   };
 }

@@ -23,6 +23,8 @@ export interface ComponentEvaluation {
   readonly ready: boolean | null;
   /** How many blocks its reference endpoint is ahead; absent if it has none, or is not behind. */
   readonly behind?: number;
+  /** It calls itself synced, but is too far behind its reference or the other nodes. */
+  readonly lagging?: true;
   /** Each `healthy_expression` that is false, with the values that it read; absent if there is none. */
   readonly unmet?: readonly string[];
   /** Why part of the result is unknown; absent when everything is known. */
@@ -85,6 +87,7 @@ export function compileComponentEvaluator(rules: ComponentHealthRules): Componen
         ready: isReady,
         ...(isHealthy === false && { unmet: [withValues(rules.healthy_expression, healthy, metrics)] }),
         ...(behind > 0 && { behind }),
+        ...(isSynced && behind > maxLag && { lagging: true }),
         ...(causes.size > 0 && { error: [...causes].join('; ') }),
       };
     },

@@ -4,8 +4,9 @@ import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
-import { type Finding, LastingIncidents } from '../incidents/lasting-incidents.ts';
-import type { NewIncident } from '../incidents/open-incident.ts';
+import { type Finding, LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
+import { SIGNS } from '../nodes/down-validators.ts';
+import { HAS_UPGRADE_PAGE } from './suspects.ts';
 
 const ACTOR = 'system:component-watch';
 /** A manual deploy replaces the file and then restarts the node, so only drift that lasts longer is reported. */
@@ -28,26 +29,28 @@ interface Suspect {
   readonly restartTimes: readonly Date[];
   readonly crashed: boolean;
   readonly inMaintenance: boolean;
+  /** It is a validator, has exited for a fork, or has a critical incident already. */
+  readonly isPagedOtherwise: boolean;
 }
 
 /** Opens an incident for a second instance, a crash loop and version drift, until the host no longer shows it. */
 export function componentIncidents({ db }: Services): Reconciler {
-  const incidents = new LastingIncidents(db, ACTOR, ['duplicate_instance', 'version_drift', 'crash_loop']);
+  const incidents = new LastingIncidents({
+    actor: ACTOR,
+    categories: ['duplicate_instance', 'version_drift', 'crash_loop'],
+    whenOver: 'The host no longer reports the problem.',
+    namesRollout: true,
+  });
   return {
     name: 'component-incidents',
     intervalMs: 5_000,
     run: async (now) => {
       const findings = (await loadSuspects(db)).flatMap((suspect): Finding[] => [
-        ...duplicateIncident(suspect).map((incident) => ({ incident })),
+        ...duplicateFinding(suspect),
         ...crashFinding(suspect, now.getTime()),
-        ...driftIncident(suspect).map((incident) => ({
-          incident,
-          lastsMs: DRIFT_LASTS_MS,
-          isExcused: suspect.changing,
-          acceptedAfter: suspect.versionSetAt ?? new Date(0),
-        })),
+        ...driftFinding(suspect),
       ]);
-      return incidents.update(findings, now);
+      return incidents.update(db, findings, now);
     },
   };
 }
@@ -59,6 +62,7 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
            s.rolled_out_checksum as "rolledOut", c.running_checksum as running, c.installed_checksum as installed,
            s.updated_at as "versionSetAt", c.restart_times as "restartTimes", c.crashed,
            n.state = 'maintenance' as "inMaintenance",
+           ${SIGNS} or coalesce(abs(c.halt_height - n.height) <= 1, false) or ${HAS_UPGRADE_PAGE} as "isPagedOtherwise",
            n.state = 'maintenance' or coalesce(c.updated_at < s.updated_at, false) or exists (
              select from rollouts o join rollout_nodes rn on rn.rollout_id = o.id and rn.node_id = n.id
               where o.chain_profile_id = n.chain_profile_id and o.status in ('pending', 'running', 'paused')
@@ -74,23 +78,26 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
 }
 
 /** A runtime gives up on a node that crashes quickly, so one that stays down after a crash counts too. */
-function crashFinding({ nodeId, node, binary, restartTimes, crashed, inMaintenance }: Suspect, now: number): Finding[] {
+function crashFinding(suspect: Suspect, now: number): Finding[] {
+  const { nodeId, node, binary, restartTimes, crashed, inMaintenance, isPagedOtherwise } = suspect;
   const isLooping = isCrashLooping(restartTimes.map(Number), now);
   if (!isLooping && !crashed) return [];
   const what = isLooping ? 'keeps crashing and restarting' : 'has crashed and was not restarted';
-  const incident: NewIncident = {
-    category: 'crash_loop',
-    severity: 'warning',
-    nodeId,
-    dedupeKey: `crash_loop:${nodeId}:${binary}`,
-    summary: `${binary} on ${node} ${what}. Read its log.`,
-    reason: reason(isLooping ? 'crash_looping' : 'component_not_running', { node }),
-    actor: ACTOR,
-  };
-  return [{ incident, lastsMs: isLooping ? LOOP_LASTS_MS : CRASHED_LASTS_MS, isExcused: inMaintenance }];
+  return [
+    {
+      category: 'crash_loop',
+      severity: isPagedOtherwise ? 'warning' : 'critical',
+      nodeId,
+      dedupeKey: `crash_loop:${nodeId}:${binary}`,
+      summary: `${binary} on ${node} ${what}. Read its log.`,
+      reason: reason(isLooping ? 'crash_looping' : 'component_not_running', { node }),
+      lastsMs: isLooping ? LOOP_LASTS_MS : CRASHED_LASTS_MS,
+      isExcused: inMaintenance,
+    },
+  ];
 }
 
-function duplicateIncident({ nodeId, node, binary, otherInstances }: Suspect): NewIncident[] {
+function duplicateFinding({ nodeId, node, binary, otherInstances }: Suspect): Finding[] {
   if (otherInstances.length === 0) return [];
   const why = reason('duplicate_instance', { others: otherInstances.join(', ') });
   return [
@@ -101,12 +108,11 @@ function duplicateIncident({ nodeId, node, binary, otherInstances }: Suspect): N
       dedupeKey: `duplicate_instance:${nodeId}:${binary}`,
       summary: `${node} (${binary}): ${messageOf(why)} Stop one of them now: a validator that runs twice can double sign.`,
       reason: why,
-      actor: ACTOR,
     },
   ];
 }
 
-function driftIncident(suspect: Suspect): NewIncident[] {
+function driftFinding(suspect: Suspect): Finding[] {
   const kind = driftOf(suspect);
   if (kind === null) return [];
   const { nodeId, node, binary, rolledOut, running, installed } = suspect;
@@ -119,7 +125,9 @@ function driftIncident(suspect: Suspect): NewIncident[] {
       dedupeKey: `version_drift:${nodeId}:${binary}:${kind}:${kind === 'file_differs' ? installed : (running ?? installed)}`,
       summary: `${messageOf(why)} ${kind === 'file_differs' ? 'Put the running release back on disk' : 'Roll the version out again'}, or record the change with \`hoodctl node name-version\` if it was intended.`,
       reason: why,
-      actor: ACTOR,
+      lastsMs: DRIFT_LASTS_MS,
+      isExcused: suspect.changing,
+      isAccepted: resolvedAfter(suspect.versionSetAt),
       details: { rolled_out_checksum: rolledOut, running_checksum: running, installed_checksum: installed },
     },
   ];

@@ -3,15 +3,19 @@ import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
-import { type Finding, LastingIncidents } from '../incidents/lasting-incidents.ts';
+import { type Finding, LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { loadSharedKeys, type SharedKeys } from '../nodes/shared-keys.ts';
-import { ACTOR, incidentOf } from './validator-incidents.ts';
+import { ACTOR, criticalFinding } from './validator-findings.ts';
 
 const AT_BOOT = ':boot:';
 
 /** Opens an incident for nodes of one chain that hold the same validator key. Nodes that share a remote signer hold none. */
 export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
-  const incidents = new LastingIncidents(db, ACTOR, ['duplicate_key'], (key) => key.includes(AT_BOOT));
+  const incidents = new LastingIncidents({
+    actor: ACTOR,
+    categories: ['duplicate_key'],
+    whenOver: 'The host no longer reports the problem.',
+  });
   return {
     name: 'duplicate-keys',
     intervalMs: 10_000,
@@ -19,8 +23,10 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
       const shared = await loadSharedKeys(db);
       const stops = await loadStopsAtBoot(db, shared);
       return incidents.update(
+        db,
         shared.flatMap((keys) => [sharedKeyFinding(keys), ...bootFindings(keys, stops)]),
         now,
+        ({ dedupe_key }) => dedupe_key.includes(AT_BOOT),
       );
     },
   };
@@ -39,8 +45,8 @@ function sharedKeyFinding(keys: SharedKeys): Finding {
   const { advice, suffix } = dangerOf(holders);
   const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${suffix}`;
   return {
-    incident: incidentOf('duplicate_key', ids[0] ?? null, whyOf(keys), advice, dedupeKey),
-    ...(hasStandby && { acceptedAfter: new Date(secondLoadedAt) }),
+    ...criticalFinding('duplicate_key', ids[0] ?? null, whyOf(keys), advice, dedupeKey),
+    ...(hasStandby && { isAccepted: resolvedAfter(new Date(secondLoadedAt)) }),
   };
 }
 
@@ -50,8 +56,8 @@ function bootFindings(keys: SharedKeys, stops: ReadonlyMap<string, string>): Fin
     const at = stops.get(`${nodeId} ${binaryName}`);
     if (at === undefined) return [];
     const advice = `${name} started at boot with it and may have signed, so its agent is stopping it. Check that exactly one node signs now, because none may be left, and whether the chain has recorded a double signature. Then disable the service on each other node and resolve this incident.`;
-    const incident = incidentOf('duplicate_key', nodeId, whyOf(keys), advice, `${nodeId}${AT_BOOT}${at}`);
-    return [{ incident, acceptedAfter: new Date(0) }];
+    const finding = criticalFinding('duplicate_key', nodeId, whyOf(keys), advice, `${nodeId}${AT_BOOT}${at}`);
+    return [{ ...finding, isAccepted: () => true }];
   });
 }
 

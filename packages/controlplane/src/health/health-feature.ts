@@ -2,14 +2,15 @@ import type { Feature, Services } from '../feature/feature.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealthSource } from './chain-health.ts';
 import { componentIncidents } from './component-incidents.ts';
+import { conditionIncidents } from './condition-incidents.ts';
 import { duplicateKeys } from './duplicate-keys.ts';
 import { healthValidation } from './health-validation.ts';
 import { heartbeatEvaluator } from './heartbeat-evaluator.ts';
 import { heightDisagreements } from './height-disagreements.ts';
 import { missedTurns } from './missed-turns.ts';
 import { restartChecks } from './restart-checks.ts';
+import { upgradeIncidents } from './upgrade-incidents.ts';
 import { catchUpWatch, upgradeWatch } from './upgrade-watch.ts';
-import { validatorIncidents } from './validator-incidents.ts';
 
 /** Derives node states and health check results from heartbeats. */
 export function healthFeature(services: Services, chainHealth: ChainHealthSource): Feature {
@@ -24,7 +25,8 @@ export function healthFeature(services: Services, chainHealth: ChainHealthSource
       upgradeWatch(services, evaluators),
       missedTurns(services),
       componentIncidents(services),
-      validatorIncidents(services),
+      conditionIncidents(services, evaluators),
+      upgradeIncidents(services),
       duplicateKeys(services),
       heightDisagreements(services),
     ],

@@ -8,7 +8,7 @@ import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealth } from './chain-health.ts';
 import { upsertComponents } from './component-store.ts';
 import { healthValidation } from './health-validation.ts';
-import { upgradeWatch } from './upgrade-watch.ts';
+import { upgradeIncidents } from './upgrade-incidents.ts';
 
 let fixture: HealthFixture;
 let validator: Reconciler;
@@ -379,7 +379,7 @@ it.each([
     .set({ status: 'failed', upgrade_phase })
     .where('node_id', '=', node.nodeId)
     .execute();
-  await upgradeWatch(services, new ChainEvaluators(async () => chainHealth(), services.log)).run(fixture.at(62));
+  await upgradeIncidents(services).run(fixture.at(62));
   expect(await db.selectFrom('incidents').select('status').where('node_id', '=', node.nodeId).execute()).toEqual([
     { status },
   ]);

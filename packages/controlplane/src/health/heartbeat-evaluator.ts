@@ -1,51 +1,47 @@
-import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
-import { evaluateNodeState, type NodeHealthFacts } from '@hoodcloud/domain/node/node-health';
+import { problemOf } from '@hoodcloud/domain/node/node-conditions';
+import { evaluateNodeState, NOT_EVALUATED } from '@hoodcloud/domain/node/node-health';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
-import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { NodeState } from '@hoodcloud/domain/state/node-state';
+import { sql } from 'kysely';
 import type { Database } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { endSessions } from '../nodes/agent-session-store.ts';
 import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
+import { loadConditions, mayBeUnwell, type ObservedNode } from '../nodes/node-conditions.ts';
 import { transitionNode } from '../nodes/node-transition.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
 import { rewindRestartedChains } from './chain-restart.ts';
-import { ChangedNodes, type EvaluatedNode } from './changed-nodes.ts';
 
 const ACTOR = 'system:heartbeat-evaluator';
-/** How many consecutive heartbeats must show a problem before the node's state changes. */
-const CONSECUTIVE = 2;
-
-/** A problem that has not yet been seen in enough heartbeats. */
-interface Suspicion {
-  readonly heartbeatAt: number | null;
-  readonly times: number;
-}
-
 /**
- * Derives each node's state from its heartbeats or their absence. Nodes in maintenance are exempt because the rollout
- * controls their state (spec "Maintenance State Exemption").
+ * Keeps each node's state in line with its conditions. Nodes in maintenance are exempt because the rollout controls
+ * their state (spec "Maintenance State Exemption").
  */
 export function heartbeatEvaluator({ db, log }: Services, evaluators: ChainEvaluators): Reconciler {
-  const suspicions = new Map<string, Suspicion>();
-  const changedNodes = new ChangedNodes(db);
+  /** By node: the heartbeat that first showed a problem. */
+  let suspected = new Map<string, number | null>();
   return {
     name: 'heartbeat-evaluator',
     intervalMs: 2_000,
     run: async (now) => {
       let changed = 0;
-      const nodes = await changedNodes.next(now);
       const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
+      const nodes = await loadUnsettled(db, now);
       const silent = nodes.flatMap(({ silentSessionId }) => silentSessionId ?? []);
       if (silent.length > 0 && !recovering) await endSessions(db, silent, 'heartbeat_timeout');
+      const before = suspected;
+      suspected = new Map();
       for (const node of nodes) {
-        const facts = factsOf(node, now, (await evaluators.of(node.chainProfileId)) !== null);
-        const next = evaluateNodeState(facts);
-        const offline = isOffline(facts);
-        // Keep the state until the node reports again or has had time to; `ChangedNodes` keeps returning it.
-        if (offline && recovering) continue;
-        if (!isCertain(suspicions, node, next, offline)) continue;
-        if (await move(db, node, next, offline)) changed += 1;
+        const { id, state, conditions, lastHeartbeatAt } = node;
+        const next = evaluateNodeState(state, conditions, (await evaluators.of(node.chain)) !== null);
+        if (next === state) continue;
+        if (needsSecondHeartbeat(node, next) && (before.get(id) ?? lastHeartbeatAt) === lastHeartbeatAt) {
+          suspected.set(id, lastHeartbeatAt);
+          continue;
+        }
+        const change = { nodeId: id, from: state, to: next, reason: reasonFor(node, next), actor: ACTOR };
+        if (await db.transaction().execute((tx) => transitionNode(tx, change))) changed += 1;
       }
       if (!recovering) changed += await rewindRestartedChains(db, evaluators, log, now);
       return changed;
@@ -53,68 +49,42 @@ export function heartbeatEvaluator({ db, log }: Services, evaluators: ChainEvalu
   };
 }
 
-function factsOf(node: EvaluatedNode, now: Date, judged: boolean): NodeHealthFacts {
-  return {
-    state: node.state,
-    now: now.getTime(),
-    lastHeartbeatAt: node.lastHeartbeatAt,
-    offlineAfterMs: OFFLINE_AFTER_MS,
-    running: node.running,
-    chainHalted: node.isAtHead,
-    crashLooping: node.restartTimes.some((times) => isCrashLooping(times, now.getTime())),
-    applicationHealth: node.applicationHealth,
-    syncStatus: node.syncStatus,
-    checksApplication: judged,
-    checksSync: judged,
-  };
+interface Unsettled extends ObservedNode {
+  /** The open session, if it has itself been silent for too long. Silence before a session opened does not count. */
+  readonly silentSessionId: string | null;
+  /** Unlike `applicationHealth`, this includes lost signing. */
+  readonly shownHealth: string;
 }
 
-function isOffline({ lastHeartbeatAt, now, offlineAfterMs }: NodeHealthFacts): boolean {
-  return lastHeartbeatAt !== null && now - lastHeartbeatAt > offlineAfterMs;
+/** All but those that are healthy and well, and those that are down and gone. */
+async function loadUnsettled(db: Database, now: Date): Promise<Unsettled[]> {
+  const since = new Date(now.getTime() - OFFLINE_AFTER_MS);
+  const session = sql`(select s.id from agent_sessions s
+    where s.node_id = n.id and s.ended_at is null and n.last_heartbeat_at < ${since} and s.connected_at < ${since})`;
+  const which = sql`n.state <> all(${[...NOT_EVALUATED]}::text[]) and (n.state <> 'healthy' or ${mayBeUnwell(now)})
+    and (n.state <> 'down' or n.last_heartbeat_at >= ${since} or ${session} is not null)`;
+  const more = sql`${session} as "silentSessionId", n.application_health as "shownHealth"`;
+  return [...(await loadConditions<Unsettled>(db, now, which, more)).values()];
 }
 
 /**
- * Whether to apply the change now. Problems must show in consecutive heartbeats. Recovery applies immediately, and so
- * does going offline, which has its own timeout.
+ * A problem must show in two heartbeats in a row, though it need not be the same one. Recovery applies immediately, and
+ * so does going offline, which has its own timeout.
  */
-function isCertain(
-  suspicions: Map<string, Suspicion>,
-  node: EvaluatedNode,
-  next: NodeState,
-  offline: boolean,
-): boolean {
-  if (next === node.state) {
-    suspicions.delete(node.id);
-    return false;
-  }
-  const trouble = next === 'degraded' || next === 'down' || (node.state === 'healthy' && next === 'syncing');
-  if (!trouble || offline) {
-    suspicions.delete(node.id);
-    return true;
-  }
-  const before = suspicions.get(node.id);
-  // Different problems add up: a crashing node is down in one heartbeat and starting in the next.
-  if (before?.heartbeatAt === node.lastHeartbeatAt) return false; // the same heartbeat seen twice proves nothing
-  const times = (before?.times ?? 0) + 1;
-  suspicions.set(node.id, { heartbeatAt: node.lastHeartbeatAt, times });
-  if (times < CONSECUTIVE) return false;
-  suspicions.delete(node.id);
-  return true;
+function needsSecondHeartbeat({ state, conditions }: ObservedNode, next: NodeState): boolean {
+  const isWorse = next === 'degraded' || next === 'down' || (state === 'healthy' && next === 'syncing');
+  return isWorse && conditions.Connected.status === 'true';
 }
 
-function move(db: Database, node: EvaluatedNode, next: NodeState, offline: boolean): Promise<boolean> {
-  const change = { nodeId: node.id, from: node.state, to: next, reason: reasonsFor(node, next, offline), actor: ACTOR };
-  return db.transaction().execute((tx) => transitionNode(tx, change));
-}
-
-function reasonsFor(node: EvaluatedNode, next: NodeState, offline: boolean): Reason {
-  if (offline) {
-    const since = node.lastHeartbeatAt === null ? 'its join' : new Date(node.lastHeartbeatAt).toISOString();
-    return reason('agent_offline', { node: node.name, since });
-  }
-  if (next === 'down') return reason(node.running ? 'crash_looping' : 'component_not_running', { node: node.name });
+/** Events keep the few codes that programs know. */
+function reasonFor({ name, conditions, process, shownHealth, syncStatus }: Unsettled, next: NodeState): Reason {
+  if (conditions.Connected.reason) return conditions.Connected.reason;
+  if (next === 'down') return reason(process === 'running' ? 'crash_looping' : 'component_not_running', { node: name });
+  const why = next === 'degraded' && problemOf(conditions);
+  const application_health = why && why.code === 'misses_often' ? 'degraded' : shownHealth;
   return reason('health_observed', {
-    application_health: node.applicationHealth,
-    sync_status: node.syncStatus,
+    application_health,
+    sync_status: syncStatus,
+    ...(why && { why: messageOf(why) }),
   });
 }

@@ -10,7 +10,7 @@ import {
 } from '@hoodcloud/domain/health/chain-height';
 import { isStalledBehindReference } from '@hoodcloud/domain/health/height-progress';
 import { agreedHeight } from '@hoodcloud/domain/health/height-witnesses';
-import { lagOf } from '@hoodcloud/domain/health/lag';
+import { isLagging, lagOf } from '@hoodcloud/domain/health/lag';
 import { isSigningFault } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
@@ -152,12 +152,13 @@ function judgeOne(
   chains: Chains,
   heights: ReadonlyMap<string, ChainPace>,
 ): EvaluatedHeartbeat {
-  const { bestHeight, grewAt } = heights.get(node.chainProfileId) ?? NO_HEIGHT;
+  const { bestHeight, grewAt, blockIntervalMs } = heights.get(node.chainProfileId) ?? NO_HEIGHT;
+  const chain = chains.get(node.chainProfileId) ?? null;
   const facts = {
     chainProfileId: node.chainProfileId,
     bestHeight,
     heightGrewAt: grewAt,
-    maxBlockIntervalMs: maxBlockIntervalMs(chains.get(node.chainProfileId) ?? null),
+    maxBlockIntervalMs: maxBlockIntervalMs(chain),
   };
   const tolerance = Math.max(STALL_TOLERANCE_MS, facts.maxBlockIntervalMs ?? 0);
   const stalled =
@@ -168,20 +169,23 @@ function judgeOne(
   const leftBehind = isCutOff ? Math.max((bestHeight ?? 0) - (own.height ?? 0), seen.behind ?? 0) : 0;
   const signing = signingOf(heartbeat.components, seen, { isStuck, leftBehind, previous: node.signing });
   node.signing = signing;
-  const judged = { ...evaluation, ...(signing && { signing }) };
+  const maxLag = chain?.health.reference?.max_lag_blocks;
+  const lagging = seen.sync_status === 'synced' && isLagging(lagOf(seen, bestHeight) ?? 0, blockIntervalMs, maxLag);
+  const judged = { ...evaluation, ...(signing && { signing }), ...(lagging && { lagging }) };
   // Only a reference that still answers can show that the whole chain has halted at the node's height.
   const isAtHead = (node.reference?.height ?? -2) >= (own.height ?? 0) - 1 && seen.error === undefined;
   node.applyEvaluation(asShown(judged, isStuck && !isAtHead), heartbeat.clockSkewMs);
   return { ...heartbeat, evaluation: judged, lag: lagOf(node.evaluation ?? judged, bestHeight) };
 }
 
-/** The fleet also shows lost signing and a halt. Health checks have their own rules for both, and read the heartbeat. */
+/** The fleet also shows lost signing, lag and a halt. Health checks have their own rules for them, and read the heartbeat. */
 function asShown(evaluation: Evaluation, isStuck: boolean): Evaluation {
-  const { application_health: health, sync_status: sync, signing } = evaluation;
+  const { application_health: health, sync_status: sync, signing, lagging } = evaluation;
+  const ifSynced = isStuck ? 'stalled' : lagging ? 'syncing' : sync;
   return {
     ...evaluation,
     application_health: health === 'ok' && isSigningFault(signing?.status) ? 'degraded' : health,
-    sync_status: sync === 'synced' && isStuck ? 'stalled' : sync,
+    sync_status: sync === 'synced' ? ifSynced : sync,
   };
 }
 

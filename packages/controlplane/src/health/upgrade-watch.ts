@@ -1,12 +1,11 @@
 import { type Trouble, type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
-import { messageOf, reason, severityOf } from '@hoodcloud/domain/reasons/reasons';
+import { messageOf, type ReasonCode, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { endCatchUps } from '../health-checks/check-results.ts';
 import { endWatches, HAS_LATER_ATTEMPT, noteWatch } from '../health-checks/watches.ts';
-import { resolveIncident } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
@@ -20,6 +19,16 @@ const READINGS_MS = 300_000;
 /** A row becomes visible slightly after its timestamp. */
 const OVERLAP_MS = 2_000;
 const SWEEP_MS = 10_000;
+
+/** Regressions that are over once the node is well. One that crashes, for instance, is well in between. */
+const SHOWN_BY_CONDITIONS: readonly ReasonCode[] = [
+  'stopped_signing',
+  'sync_stalled',
+  'fell_behind',
+  'health_regressed',
+  'probe_failed',
+  'application_unknown',
+];
 
 interface Suspect {
   readonly id: string;
@@ -120,14 +129,18 @@ function record(db: Database, check: OpenValidation, suspect: Suspect, verdict: 
     const why = reason('upgrade_regressed', { node: nodeName, why: messageOf(verdict.reason) });
     await openIncident(tx, {
       category: 'upgrade_regressed',
-      severity: severityOf(verdict.reason),
+      severity: 'critical',
       nodeId,
       rolloutId,
       dedupeKey: `upgrade_regressed:${id}`,
       summary: `${messageOf(why)} It runs ${binaryName} ${suspect.version} since rollout ${rolloutId}. ${adviceOf(check, suspect)}`,
       reason: why,
       actor: ACTOR,
-      details: { attempt_id: check.attemptId, reasons: [verdict.reason] },
+      details: {
+        attempt_id: check.attemptId,
+        reasons: [verdict.reason],
+        was_unwell: SHOWN_BY_CONDITIONS.includes(verdict.reason.code),
+      },
     });
     return true;
   });
@@ -139,37 +152,8 @@ function adviceOf(check: OpenValidation, { groupId }: Suspect): string {
   return `Read its log. If the release is the cause, run: hoodctl ${command} --reason "…"`;
 }
 
-/** For the incident `i` of the rollout `o`. */
-const HAS_PASSED_SINCE = sql`exists (
-  select from rollout_nodes rn join health_validations v on v.rollout_node_id = rn.id
-   where rn.node_id = i.node_id and v.binary_name = o.binary_name and v.status = 'passed' and v.created_at > i.created_at)`;
-
-/** Ends watches, and resolves the incidents of nodes that have passed another check of the same component since. */
 async function sweep(tx: Db, now: Date): Promise<void> {
   for (const rolloutId of await endWatches(tx, now)) await wakeRollout(tx, rolloutId);
-  const { rows } = await sql<{ id: string }>`
-    select i.id from incidents i join rollouts o on o.id = i.rollout_id
-     where i.category = 'upgrade_regressed' and i.status <> 'resolved' and ${HAS_PASSED_SINCE}`.execute(tx);
-  for (const { id } of rows)
-    await resolveIncident(tx, { id, actor: ACTOR, reason: 'The node has passed a health check on another release.' });
-  await resolveEndedStalls(tx);
-}
-
-/** A stall is over once its upgrade is undone or a later check passes. Neither proves that the keys are right again. */
-async function resolveEndedStalls(tx: Db): Promise<void> {
-  const { rows } = await sql<{ id: string }>`
-    select i.id from incidents i join rollouts o on o.id = i.rollout_id
-      join rollout_nodes own on own.rollout_id = i.rollout_id and own.node_id = i.node_id
-     where i.category = 'upgrade_stalled' and i.status <> 'resolved'
-       and (own.status in ('failed', 'rolled_back') and own.upgrade_phase = 'ROLLED_BACK' or ${HAS_PASSED_SINCE})
-       and (select not bool_or(v.reasons @> '[{"code": "keys_added"}]' or v.reasons @> '[{"code": "keys_changed"}]')
-              from health_validations v where v.rollout_node_id = own.id)`.execute(tx);
-  for (const { id } of rows)
-    await resolveIncident(tx, {
-      id,
-      actor: ACTOR,
-      reason: 'The node was rolled back, or has passed a later health check.',
-    });
 }
 
 /** Lets the next batch start once a node that passed while it was still syncing reports that it is synced. */

@@ -1,4 +1,6 @@
 import type { ReasonView } from '@hoodcloud/contracts/common/fields';
+import type { ConditionView } from '@hoodcloud/contracts/http/conditions';
+import type { Condition } from '@hoodcloud/domain/conditions/condition';
 import { messageOf, REASONS, type Reason, type ReasonCode, severityOf } from '@hoodcloud/domain/reasons/reasons';
 
 /** RFC 3339 in UTC. */
@@ -58,4 +60,8 @@ function isReasonCode(code: string): code is ReasonCode {
 export function waitingView<Kind>(column: unknown): { kind: Kind; until: string | null; reasons: ReasonView[] } | null {
   const decision = column as { kind: Kind; until?: string | null; reasons?: unknown } | null;
   return decision && { kind: decision.kind, until: decision.until ?? null, reasons: storedReasons(decision.reasons) };
+}
+
+export function conditionView(type: string, { status, reason }: Condition, since: Date | null = null): ConditionView {
+  return { type, status, reason: reason && reasonView(reason), since: timestampOrNull(since) };
 }

@@ -1,86 +1,146 @@
-import type { Database, Db } from '../db/database.ts';
-import { resolveIncidentOf } from './incident-service.ts';
-import { type NewIncident, openIncident } from './open-incident.ts';
+import { type Selectable, sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import type { IncidentsTable } from '../db/generated/tables.ts';
+import { resolveIncident } from './incident-service.ts';
+import { type NewIncident, openIncident, restateIncident } from './open-incident.ts';
+
+export type StoredIncident = Omit<Selectable<IncidentsTable>, 'details'> & Required<Pick<NewIncident, 'details'>>;
 
 /** A problem that is there now. */
-export interface Finding {
-  readonly incident: NewIncident;
+export interface Finding extends Omit<NewIncident, 'actor'> {
   /** How long it must last before it is reported. Default: not at all. */
   readonly lastsMs?: number;
   /** It keeps its incident open, but opens none, as while a rollout is changing the node. */
   readonly isExcused?: boolean;
-  /** A person who resolved its incident after this time has accepted it. Omitted: it cannot be accepted. */
-  readonly acceptedAfter?: Date;
+  /** Findings with the same cause get one incident between them: that of the first which is due. */
+  readonly cause?: string;
+  /** Whether the person who last resolved its incident has accepted it. Omitted: it cannot be accepted. */
+  readonly isAccepted?: (resolved: StoredIncident) => boolean | Promise<boolean>;
 }
 
-/** Keeps one incident open for each problem that lasts, and resolves it when the problem is gone. */
+/** Accepts a problem if its incident was resolved after it began; null: whenever that was. */
+export function resolvedAfter(began: Date | null): (resolved: StoredIncident) => boolean {
+  return ({ resolved_at: at }) => began === null || (at !== null && at > began);
+}
+
+/** The incidents that one source of findings owns. No other code may open them. */
+interface Scope {
+  readonly actor: string;
+  readonly categories: readonly NewIncident['category'][];
+  /** If several sources share a category: how the dedupe keys of this one begin. */
+  readonly keyPrefix?: string;
+  /** What the end of an incident says. */
+  readonly whenOver: string;
+  /** An incident names the rollout that changed its node or chain just before. */
+  readonly namesRollout?: boolean;
+}
+
+/**
+ * Keeps one incident open, with a current text, for each problem that lasts, and resolves it when the problem is gone.
+ * A new leader counts durations afresh, because what it could not observe must not page anybody.
+ */
 export class LastingIncidents {
-  readonly #db: Database;
-  readonly #actor: string;
-  readonly #categories: readonly NewIncident['category'][];
-  readonly #needsPerson: (dedupeKey: string) => boolean;
+  readonly #scope: Scope;
   #foundSince = new Map<string, number>();
 
-  /**
-   * @param categories those of all findings; no other code may open incidents of them
-   * @param needsPerson whether an incident stays open after its finding, because harm may have been done
-   */
-  constructor(
-    db: Database,
-    actor: string,
-    categories: readonly NewIncident['category'][],
-    needsPerson: (dedupeKey: string) => boolean = () => false,
-  ) {
-    this.#needsPerson = needsPerson;
-    this.#db = db;
-    this.#actor = actor;
-    this.#categories = categories;
+  constructor(scope: Scope) {
+    this.#scope = scope;
   }
 
-  /** @returns how many incidents were opened or resolved */
-  async update(findings: readonly Finding[], at: Date): Promise<number> {
-    const now = at.getTime();
-    const open = await this.#openKeys();
+  /**
+   * @param staysOpen whether an incident outlasts its finding, because its end is not known or harm may have been done
+   * @returns how many incidents were opened or resolved
+   */
+  async update(
+    db: Db,
+    findings: readonly Finding[],
+    now: Date,
+    staysOpen: (incident: StoredIncident) => boolean = () => false,
+  ): Promise<number> {
+    const { actor, whenOver, namesRollout } = this.#scope;
+    const open = await this.#loadOpen(db);
     const counting = findings.filter(({ isExcused }) => !isExcused);
-    this.#foundSince = new Map(
-      counting.map(({ incident: { dedupeKey: key } }) => [key, this.#foundSince.get(key) ?? now]),
-    );
-    const due: NewIncident[] = [];
-    for (const { incident, lastsMs = 0, acceptedAfter } of counting) {
-      const key = incident.dedupeKey;
-      if (open.has(key) || now - (this.#foundSince.get(key) ?? now) < lastsMs) continue;
-      if (!acceptedAfter || !(await wasAccepted(this.#db, incident, acceptedAfter))) due.push(incident);
+    const current = new Set(findings.map(({ dedupeKey }) => dedupeKey));
+    const over = [...open.values()].filter((one) => !current.has(one.dedupe_key) && !staysOpen(one));
+    const due = await this.#due(db, counting, open, now.getTime());
+    for (const finding of counting) {
+      const known = open.get(finding.dedupeKey);
+      const text = known && textOf(finding, known.details);
+      if (text && text.summary !== known.summary) await restateIncident(db, known.id, text);
     }
-    const current = new Set(findings.map(({ incident }) => incident.dedupeKey));
-    const over = [...open].filter((key) => !current.has(key) && !this.#needsPerson(key));
-    if (due.length + over.length === 0) return 0;
-    await this.#db.transaction().execute(async (tx) => {
-      for (const incident of due) await openIncident(tx, incident);
-      for (const key of over)
-        await resolveIncidentOf(tx, key, { actor: this.#actor, reason: 'The host no longer reports the problem.' });
-    });
+    const write = async (tx: Db): Promise<void> => {
+      for (const finding of due) {
+        const context = { cause: finding.cause, preceded_by: namesRollout && (await rolloutBefore(tx, finding)) };
+        await openIncident(tx, { ...finding, ...textOf(finding, context), actor });
+      }
+      for (const { id } of over) await resolveIncident(tx, { id, actor, reason: whenOver }, { why: whenOver });
+    };
+    if (due.length + over.length > 0) await (db.isTransaction ? write(db) : db.transaction().execute(write));
     return due.length + over.length;
   }
 
-  async #openKeys(): Promise<Set<string>> {
-    const rows = await this.#db
-      .selectFrom('incidents')
-      .select('dedupe_key')
-      .where('status', '<>', 'resolved')
-      .where('category', 'in', this.#categories)
-      .execute();
-    return new Set(rows.map(({ dedupe_key }) => dedupe_key));
+  async #due(
+    db: Db,
+    findings: readonly Finding[],
+    open: ReadonlyMap<string, StoredIncident>,
+    now: number,
+  ): Promise<Finding[]> {
+    this.#foundSince = new Map(findings.map(({ dedupeKey: key }) => [key, this.#foundSince.get(key) ?? now]));
+    const lasting = findings.filter(
+      ({ dedupeKey: key, lastsMs = 0 }) => !open.has(key) && now - (this.#foundSince.get(key) ?? now) >= lastsMs,
+    );
+    const accepted = await this.accepted(db, lasting);
+    // An incident that was opened for something else has not told anybody of this cause.
+    const reported = new Set(findings.map(({ dedupeKey: key }) => (open.get(key) ?? accepted.get(key))?.details.cause));
+    return lasting.filter(({ dedupeKey, cause }) => {
+      if (accepted.has(dedupeKey) || (cause !== undefined && reported.has(cause))) return false;
+      reported.add(cause);
+      return true;
+    });
+  }
+
+  /** By dedupe key: the incidents with whose resolution a person has accepted some of these findings. */
+  async accepted(db: Db, findings: readonly Finding[]): Promise<Map<string, StoredIncident>> {
+    const tests = new Map(
+      findings.flatMap(({ dedupeKey, isAccepted }) => (isAccepted ? [[dedupeKey, isAccepted]] : [])),
+    );
+    const accepted = new Map<string, StoredIncident>();
+    if (tests.size === 0) return accepted;
+    const { rows } = await sql<StoredIncident>`
+      select distinct on (dedupe_key) * from incidents
+       where dedupe_key = any(${[...tests.keys()]}::text[]) and status = 'resolved'
+         and resolved_by is distinct from ${this.#scope.actor}
+       order by dedupe_key, resolved_at desc`.execute(db);
+    for (const row of rows) if (await tests.get(row.dedupe_key)?.(row)) accepted.set(row.dedupe_key, row);
+    return accepted;
+  }
+
+  async #loadOpen(db: Db): Promise<Map<string, StoredIncident>> {
+    const { categories, keyPrefix = '' } = this.#scope;
+    const { rows } = await sql<StoredIncident>`
+      select * from incidents
+       where status <> 'resolved' and category = any(${[...categories]}::text[])
+         and starts_with(dedupe_key, ${keyPrefix})`.execute(db);
+    return new Map(rows.map((row) => [row.dedupe_key, row]));
   }
 }
 
-/** Whether someone other than the loop that opens this incident has resolved it since `after`. */
-export async function wasAccepted(db: Db, { dedupeKey, actor }: NewIncident, after: Date): Promise<boolean> {
-  const found = await db
-    .selectFrom('incidents')
-    .select('id')
-    .where('dedupe_key', '=', dedupeKey)
-    .where('resolved_by', '<>', actor)
-    .where('resolved_at', '>', after)
-    .executeTakeFirst();
-  return found !== undefined;
+/** The text follows the finding, while its context stays as it was when the incident opened. */
+function textOf(
+  { summary, details }: Finding,
+  { cause, preceded_by }: StoredIncident['details'],
+): Pick<NewIncident, 'summary' | 'details'> {
+  return { summary: preceded_by ? `${summary} ${preceded_by}` : summary, details: { ...details, cause, preceded_by } };
+}
+
+/** A sentence about the last change within an hour: of the node itself, or else of its chain. */
+async function rolloutBefore(db: Db, { nodeId = null, chain }: Finding): Promise<string | undefined> {
+  const { rows } = await sql<{ id: string; version: string; node: string }>`
+    select o.id, o.target_version as version, (select name from nodes where id = rn.node_id) as node
+      from rollouts o join rollout_nodes rn on rn.rollout_id = o.id
+     where o.chain_profile_id = coalesce(${chain ?? null}, (select chain_profile_id from nodes where id = ${nodeId}))
+       and coalesce(o.ended_at, now()) > now() - interval '1 hour'
+       and rn.attempt_count > 0 and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
+     order by rn.node_id = ${nodeId} desc, rn.ended_at desc limit 1`.execute(db);
+  return rows[0] && `Shortly before, rollout ${rows[0].id} (${rows[0].version}) worked on ${rows[0].node}.`;
 }

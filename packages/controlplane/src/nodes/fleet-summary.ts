@@ -1,8 +1,9 @@
 import type { FleetSummary } from '@hoodcloud/contracts/http/nodes';
+import type { HealthFacts } from '@hoodcloud/domain/node/node-health';
 import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { OFFLINE_AFTER_MS } from './liveness.ts';
+import { onlineAt } from './liveness.ts';
 
 interface CountRow {
   readonly by: 'all' | 'chain' | 'state' | 'zone';
@@ -27,11 +28,10 @@ export async function fleetSummary(db: Db, chain?: string): Promise<FleetSummary
 }
 
 async function countRows(db: Db, chain?: string): Promise<readonly CountRow[]> {
-  const heardSince = new Date(Date.now() - OFFLINE_AFTER_MS);
   const { rows } = await sql<CountRow>`
     with fleet as (
       select chain_profile_id as chain, state::text as state, labels->>${ZONE_LABEL} as zone,
-             coalesce(last_heartbeat_at > ${heardSince}, false) as online
+             ${onlineAt(new Date())} as online
         from nodes where removed_at is null and (${chain ?? null}::text is null or chain_profile_id = ${chain ?? null})
     )
     select case grouping(chain, state, zone) when 3 then 'chain' when 5 then 'state' when 6 then 'zone' else 'all' end as by,
@@ -53,5 +53,19 @@ export async function versionRows(db: Db, chain?: string): Promise<FleetSummary[
      where n.removed_at is null and (${chain ?? null}::text is null or n.chain_profile_id = ${chain ?? null})
      group by 1, 2, 3
      order by 1, 2, nodes desc, version`.execute(db);
+  return rows;
+}
+
+type HealthRow = HealthFacts & { readonly chain: string; readonly nodes: number };
+
+/** Node counts by chain and by all that `healthClassOf` reads. */
+export async function healthRows(db: Db): Promise<readonly HealthRow[]> {
+  const { rows } = await sql<HealthRow>`
+    select chain_profile_id as chain, ${onlineAt(new Date())} as online, state,
+           application_health as "applicationHealth", sync_status as "syncStatus", count(*)::int as nodes
+      from nodes
+     where removed_at is null and not pending_approval
+     group by 1, 2, 3, 4, 5
+     order by 1`.execute(db);
   return rows;
 }

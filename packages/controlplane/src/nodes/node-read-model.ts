@@ -15,6 +15,7 @@ import { decodeCursor, toPage } from '../http/page-cursor.ts';
 import { notFound } from '../http/problem-error.ts';
 import { shownColumns } from '../http/views.ts';
 import { isOnline, onlineAt } from './liveness.ts';
+import { conditionViews, isAmong, loadConditions } from './node-conditions.ts';
 import { holdViews } from './node-holds.ts';
 import { lagsOf } from './node-metrics.ts';
 import { loadShippedAgents, type ShippedAgents } from './shipped-agents.ts';
@@ -39,23 +40,28 @@ export async function listNodes(db: Db, filter: NodeListQuery): Promise<Page<Nod
   const now = new Date();
   if (filter.online) select = select.where(onlineAt(now), '=', filter.online === 'true');
   const rows = await select.execute();
+  return toPage(rows, filter.limit, await viewsOf(db, rows, now), (row) => [row.name]);
+}
+
+/** Loads what the views of these nodes need besides their rows. */
+async function viewsOf(db: Db, rows: readonly NodeRow[], now: Date): Promise<(row: NodeRow) => NodeView> {
   const ids = rows.map(({ id }) => id);
-  const [components, holds, lags, shipped] = await Promise.all([
+  const [components, holds, lags, shipped, observed] = await Promise.all([
     componentsOf(db, ids),
     holdViews(db, ids, now),
     lagsOf(db, ids, now),
     loadShippedAgents(db),
+    loadConditions(db, now, isAmong(ids)),
   ]);
-  return toPage(
-    rows,
-    filter.limit,
-    (row) => ({
+  return (row) => {
+    const seen = observed.get(row.id);
+    return {
       ...nodeView(row, components.get(row.id) ?? [], shipped, now),
+      conditions: seen ? conditionViews(seen) : [],
       holds: holds.get(row.id) ?? [],
       lag_blocks: lags.get(row.id) ?? null,
-    }),
-    (row) => [row.name],
-  );
+    };
+  };
 }
 
 function runsVersion(version: string) {
@@ -65,12 +71,10 @@ function runsVersion(version: string) {
 /** One node; null when there is none. */
 export async function findNode(db: Db, id: string): Promise<NodeView | null> {
   const row = await db.selectFrom('nodes').selectAll().where('id', '=', id).executeTakeFirst();
-  if (!row) return null;
-  const now = new Date();
-  const view = nodeView(row, (await componentsOf(db, [id])).get(id) ?? [], await loadShippedAgents(db), now);
-  const lag_blocks = (await lagsOf(db, [id], now)).get(id) ?? null;
-  return { ...view, lag_blocks, holds: (await holdViews(db, [id], now)).get(id) ?? [] };
+  return row ? (await viewsOf(db, [row], new Date()))(row) : null;
 }
+
+type NodeRow = Selectable<NodesTable>;
 
 type ComponentRow = Selectable<NodeComponentsTable> &
   Partial<Pick<Selectable<NodeConfigStateTable>, 'binary_version'>> & {
@@ -101,7 +105,7 @@ async function componentsOf(db: Db, nodeIds: readonly string[]): Promise<Map<str
 }
 
 function nodeView(
-  row: Selectable<NodesTable>,
+  row: NodeRow,
   components: readonly ComponentRow[],
   shipped: ShippedAgents,
   now: Date,

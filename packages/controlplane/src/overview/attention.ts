@@ -64,7 +64,7 @@ export function haltedChains(chains: readonly ChainSummary[]): Found {
   return { items };
 }
 
-/** Includes the calendar's reminders and failing sources. Acknowledged incidents are omitted: someone is on them. */
+/** Includes the calendar's reminders and failing sources. Acknowledged incidents are omitted, and a halt has its own item. */
 export async function openIncidents(db: Db): Promise<Found> {
   const rows = await db
     .selectFrom('incidents as i')
@@ -72,11 +72,16 @@ export async function openIncidents(db: Db): Promise<Found> {
     .leftJoin('rollouts as r', 'r.id', 'i.rollout_id')
     .select(['i.id', 'i.category', 'i.severity', 'i.summary', 'i.created_at', 'n.name'])
     .select(
-      sql<string | null>`coalesce(n.chain_profile_id, r.chain_profile_id, i.details->>'chain_profile_id')`.as('chain'),
+      sql<
+        string | null
+      >`coalesce(n.chain_profile_id, r.chain_profile_id, i.chain_profile_id, i.details->>'chain_profile_id')`.as(
+        'chain',
+      ),
     )
     .select(sql<string | null>`i.details->>'upcoming_id'`.as('upcomingId'))
     .select(sql<number>`(count(*) over ())::int`.as('total'))
     .where('i.status', '=', 'open')
+    .where('i.category', '<>', 'chain_halted')
     .orderBy(sql`array_position(array['critical', 'warning', 'info'], i.severity::text)`)
     .orderBy('i.created_at', 'desc')
     .orderBy('i.id')

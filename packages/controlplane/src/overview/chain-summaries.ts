@@ -1,16 +1,9 @@
 import type { ChainSummary, HealthCounts } from '@hoodcloud/contracts/http/overview';
-import { HEALTH_CLASSES, type HealthFacts, healthClassOf } from '@hoodcloud/domain/node/node-health';
-import { sql } from 'kysely';
+import { HEALTH_CLASSES, healthClassOf } from '@hoodcloud/domain/node/node-health';
 import { chainHeights } from '../chains/chain-read-model.ts';
 import type { Db } from '../db/database.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
-import { versionRows } from '../nodes/fleet-summary.ts';
-import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
-
-interface HealthRow extends HealthFacts {
-  readonly chain: string;
-  readonly nodes: number;
-}
+import { healthRows, versionRows } from '../nodes/fleet-summary.ts';
 
 const NO_HEIGHT = { best_height: null, height_grew_at: null, halted: false };
 
@@ -49,16 +42,4 @@ export function totalHealth(chains: readonly ChainSummary[]): HealthCounts {
 
 function trouble({ halted, nodes, health }: ChainSummary): number {
   return (halted ? 2 : 0) + (health.unknown + health.degraded + health.down + health.offline) / nodes;
-}
-
-async function healthRows(db: Db): Promise<readonly HealthRow[]> {
-  const heardSince = new Date(Date.now() - OFFLINE_AFTER_MS);
-  const { rows } = await sql<HealthRow>`
-    select chain_profile_id as chain, coalesce(last_heartbeat_at > ${heardSince}, false) as online, state,
-           application_health as "applicationHealth", sync_status as "syncStatus", count(*)::int as nodes
-      from nodes
-     where removed_at is null and not pending_approval
-     group by 1, 2, 3, 4, 5
-     order by 1`.execute(db);
-  return rows;
 }

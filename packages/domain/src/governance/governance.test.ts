@@ -136,6 +136,12 @@ describe('a poll', () => {
     });
   });
 
+  it('remembers a dissenter that misses a poll, until it agrees or is gone', () => {
+    const kept = at(210, { plan: V2 });
+    expect(poll([null, kept, kept], { dissenters: ['a', 'gone'] }).memory.dissenters).toEqual(['a']);
+    expect(poll([kept, kept, kept], { dissenters: ['a'] }).memory.dissenters).toEqual([]);
+  });
+
   it('believes one of two nodes after ten minutes alone, and one of three never', () => {
     const { accepted, memory } = poll([at(210), null]);
     expect(accepted).toBeNull();

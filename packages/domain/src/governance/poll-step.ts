@@ -25,7 +25,7 @@ export interface Voter extends CandidateNode {
 export interface PollMemory {
   readonly state: GovernanceState | null;
   readonly failures: NodeFailures;
-  /** The nodes whose plan the last poll did not accept. */
+  /** The nodes whose last answer was not accepted. */
   readonly dissenters?: readonly string[];
   /** Since when only one node has given usable answers. */
   readonly aloneSince?: number | null;
@@ -82,6 +82,10 @@ function endOf({ memory, voters, answers, now }: PollInput<Voter>, tally: PollTa
     return accepted === null && !isSamePlan(answer.reading.plan, state?.plan ?? null);
   });
   const dissenters = dissenting.map(({ node }) => node);
+  // Missing a poll is not agreeing.
+  const unheard = (memory.dissenters ?? []).filter(
+    (name) => voters.some((one) => one.name === name) && !usable.some(({ node }) => node === name),
+  );
   const asked = answers.map(({ node }) => node);
   const failures = failuresAfter(memory.failures, asked, [...errors.map(({ node }) => node), ...dissenters], now);
   const after = accepted
@@ -91,7 +95,7 @@ function endOf({ memory, voters, answers, now }: PollInput<Voter>, tally: PollTa
   const outvoted = dissenting.length > 0 ? `Outvoted: ${claimsOf(dissenting)}.` : null;
   return {
     kind: 'end',
-    memory: { state: after, failures, dissenters, aloneSince },
+    memory: { state: after, failures, dissenters: [...dissenters, ...unheard], aloneSince },
     accepted,
     error: accepted === null ? whyNone(tally) : proposalsTrouble(accepted),
     warning: accepted && (unconfirmed ?? outvoted),

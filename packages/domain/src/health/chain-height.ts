@@ -1,3 +1,7 @@
+import { type Condition, falseBecause, TRUE, unknownBecause } from '../conditions/condition.ts';
+import { reason } from '../reasons/reasons.ts';
+import { isoTime } from '../time/iso-time.ts';
+
 export interface ChainFacts {
   readonly chainProfileId: string;
   /** The height that the nodes agree on; null when no node reports one. */
@@ -10,6 +14,8 @@ export interface ChainFacts {
   readonly blockIntervalMs?: number | null;
   /** The fork heights at which nodes of the chain have announced a halt. One node's word may only make others wait. */
   readonly haltNoticeHeights?: readonly number[];
+  /** None of our nodes runs and reports, so the height would not grow in any case. */
+  readonly isUnobserved?: boolean;
 }
 
 /** The height that a chain's nodes agree on, and when it last grew, by the server's clock. */
@@ -29,8 +35,20 @@ export function advanceChainHeight(before: ChainHeight, height: number, now: num
 
 /** Whether the chain has made no block for longer than its longest normal interval. An unknown height is not a halt. */
 export function isHalted(chain: ChainFacts, now: number): boolean {
-  if (chain.bestHeight === null || chain.heightGrewAt === null || chain.maxBlockIntervalMs === null) return false;
-  return now - chain.heightGrewAt > chain.maxBlockIntervalMs;
+  return chainAdvancing(chain, now).status === 'false';
+}
+
+/** How old the last block may be on a chain whose profile names no longest pause. */
+const RECENT_MS = 60_000;
+
+/** The chain's condition `Advancing`. */
+export function chainAdvancing(chain: ChainFacts, now: number): Condition {
+  const { bestHeight: height, heightGrewAt: grewAt } = chain;
+  if (height === null || grewAt === null) return unknownBecause(reason('chain_unobserved'));
+  if (now - grewAt <= (chain.maxBlockIntervalMs ?? RECENT_MS)) return TRUE;
+  if (chain.isUnobserved) return unknownBecause(reason('chain_unobserved'));
+  const why = reason('no_new_blocks', { height, since: isoTime(grewAt) });
+  return chain.maxBlockIntervalMs === null ? unknownBecause(why) : falseBecause(why);
 }
 
 /**

@@ -1,35 +1,66 @@
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { SIGNING_STATUSES } from '../signing/signing.ts';
 import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '../state/node-state.ts';
-import { displayState, evaluateNodeState, healthClassOf, type NodeHealthFacts } from './node-health.ts';
+import { nodeConditions } from './node-conditions.ts';
+import { displayState, evaluateNodeState, healthClassOf } from './node-health.ts';
 
-const facts: NodeHealthFacts = {
-  state: 'healthy',
-  now: 100_000,
+const well = {
+  name: 'n',
   lastHeartbeatAt: 95_000,
-  offlineAfterMs: 30_000,
-  running: true,
+  process: 'running',
+  restartTimes: [],
   applicationHealth: 'ok',
   syncStatus: 'synced',
-  checksApplication: true,
-  checksSync: true,
+  height: 5,
+  isAtHead: false,
+  lag: null,
+  unmetRules: null,
+  probeError: null,
+  signing: null,
 };
-const judged = (over: Partial<NodeHealthFacts>) => evaluateNodeState({ ...facts, ...over });
+const conditionsOf = (over) => nodeConditions({ ...well, ...over }, 100_000, over.isRecovering ?? false);
+const judged = ({ state = 'healthy', hasProfile = true, ...over }) =>
+  evaluateNodeState(state, conditionsOf(over), hasProfile);
+
+test('whatever is not true has a reason, a false condition is never healthy, and silence makes nothing true', () => {
+  const observation = fc.record({
+    lastHeartbeatAt: fc.constantFrom(null, 0, 95_000),
+    process: fc.constantFrom('running', 'changing', 'stopped', 'crashed', 'unreadable', null),
+    applicationHealth: fc.constantFrom(...APPLICATION_HEALTHS),
+    syncStatus: fc.constantFrom(...SYNC_STATUSES),
+    isAtHead: fc.boolean(),
+    signing: fc.option(
+      fc.constantFrom(...SIGNING_STATUSES).map((status) => ({ status, standing: 'active', turns: '' })),
+    ),
+  });
+  const holds = (seen) => {
+    for (const { status, reason } of Object.values(conditionsOf(seen))) {
+      expect(reason === null).toBe(status === 'true');
+      if (status === 'false') expect(judged(seen)).not.toBe('healthy');
+      if (seen.lastHeartbeatAt !== 95_000) expect(status).not.toBe('true');
+    }
+  };
+  fc.assert(fc.property(observation, holds), { seed: 1, numRuns: 500 });
+});
 
 test.each([
   ['healthy', {}],
   ['down', { lastHeartbeatAt: 69_999 }],
   ['healthy', { lastHeartbeatAt: 70_000 }],
   ['down', { lastHeartbeatAt: null }],
-  ['down', { running: false }],
+  ['down', { process: 'stopped' }],
+  ['healthy', { lastHeartbeatAt: 0, isRecovering: true }],
+  ['healthy', { syncStatus: 'stalled', isAtHead: true }],
   ['degraded', { applicationHealth: 'critical' }],
   ['degraded', { applicationHealth: 'degraded' }],
   ['degraded', { syncStatus: 'stalled' }],
   ['syncing', { syncStatus: 'syncing' }],
   ['syncing', { syncStatus: 'unknown' }],
   ['syncing', { applicationHealth: 'unknown' }],
-  ['syncing', { running: null }],
-  ['healthy', { applicationHealth: 'unknown', syncStatus: 'unknown', checksApplication: false, checksSync: false }],
-] as [string, Partial<NodeHealthFacts>][])('a node is %s with %j', (state, over) => {
+  ['syncing', { process: null }],
+  ['healthy', { applicationHealth: 'unknown', syncStatus: 'unknown', hasProfile: false }],
+])('a node is %s with %j', (state, over) => {
   expect(judged(over)).toBe(state);
 });
 
@@ -38,7 +69,7 @@ test.each(['maintenance', 'terminating', 'terminated', 'failed'] as const)(
   (state) => {
     expect(judged({ state })).toBe(state);
     expect(judged({ state, lastHeartbeatAt: null })).toBe(state);
-    expect(judged({ state, running: false })).toBe(state);
+    expect(judged({ state, process: 'stopped' })).toBe(state);
   },
 );
 

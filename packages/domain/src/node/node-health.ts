@@ -5,61 +5,31 @@ import {
   type SyncStatus,
 } from '../state/node-state.ts';
 import { canTransition } from '../state/transition.ts';
+import type { NodeConditions } from './node-conditions.ts';
 
-/** What the heartbeat evaluator knows of a node. Times are epoch milliseconds. */
-export interface NodeHealthFacts {
-  readonly state: NodeState;
-  readonly now: number;
-  /** Server receive time of the last heartbeat; null when none ever came. */
-  readonly lastHeartbeatAt: number | null;
-  /** A heartbeat older than this means that the agent is offline. */
-  readonly offlineAfterMs: number;
-  /** Every component's service is active with a main process; null when the last heartbeat did not say. */
-  readonly running: boolean | null;
-  /** A component keeps crashing, though it may be running just now. */
-  readonly crashLooping?: boolean;
-  /** No node of its chain is ahead of it. It still shows as stalled, but rollouts do not count it as unavailable. */
-  readonly chainHalted?: boolean;
-  readonly applicationHealth: ApplicationHealth;
-  readonly syncStatus: SyncStatus;
-  /** The chain has a `healthy_expression` / a `synced_expression`. Without one, the value is always unknown. */
-  readonly checksApplication: boolean;
-  readonly checksSync: boolean;
+/** States that heartbeats do not change: the node is being upgraded or removed (spec "Maintenance State Exemption"). */
+export const NOT_EVALUATED: readonly NodeState[] = ['maintenance', 'terminating', 'terminated', 'failed'];
+
+function observedState(conditions: NodeConditions, hasProfile: boolean): NodeState {
+  const { Connected, Running, Healthy, Synced, Signing } = conditions;
+  if (Connected.status === 'false' || Running.status === 'false') return 'down';
+  if (Running.reason?.code === 'runtime_unreadable') return 'down';
+  const behind = Synced.reason?.code;
+  if (Healthy.status === 'false' || Signing?.status === 'false' || behind === 'sync_stalled') return 'degraded';
+  // A node at the head of a halted chain is as good as any, so rollouts do not count it as unavailable.
+  const isUnread = Healthy.status === 'unknown' || (Synced.status === 'unknown' && behind !== 'waiting_for_block');
+  return Running.status === 'unknown' || Synced.status === 'false' || (hasProfile && isUnread) ? 'syncing' : 'healthy';
 }
 
 /**
- * States that the evaluator does not change: the node is being upgraded or decommissioned (spec "Maintenance State
- * Exemption").
+ * The specification's `state`, as a projection of the conditions. It may be the current one.
+ * @param hasProfile without one there are no rules, so only the process counts
  */
-const NOT_EVALUATED: readonly NodeState[] = ['maintenance', 'terminating', 'terminated', 'failed'];
-
-/** Whether heartbeats, or their absence, may change the node's state. */
-export function isEvaluated(state: NodeState): boolean {
-  return !NOT_EVALUATED.includes(state);
-}
-
-function observedState(facts: NodeHealthFacts): NodeState {
-  const { applicationHealth, syncStatus } = facts;
-  if (facts.running === false || facts.crashLooping) return 'down';
-  const isStalled = syncStatus === 'stalled' && !facts.chainHalted;
-  if (applicationHealth === 'critical' || applicationHealth === 'degraded' || isStalled) return 'degraded';
-  // Alive but not known to be healthy. Unknown is never healthy if the chain defines an expression.
-  const unknown =
-    facts.running === null ||
-    (facts.checksApplication && applicationHealth === 'unknown') ||
-    (facts.checksSync && syncStatus === 'unknown');
-  return unknown || syncStatus === 'syncing' ? 'syncing' : 'healthy';
-}
-
-/**
- * The state that the node's heartbeats call for, which may be its current state. An offline agent makes a node `down`,
- * unless it never joined (`provisioning`) and so no heartbeat is expected yet.
- */
-export function evaluateNodeState(facts: NodeHealthFacts): NodeState {
-  const { state, now, lastHeartbeatAt, offlineAfterMs } = facts;
-  if (!isEvaluated(state)) return state;
-  if (lastHeartbeatAt === null) return state === 'provisioning' ? state : 'down';
-  const next = now - lastHeartbeatAt > offlineAfterMs ? 'down' : observedState(facts);
+export function evaluateNodeState(state: NodeState, conditions: NodeConditions, hasProfile: boolean): NodeState {
+  const { status, reason } = conditions.Connected;
+  const isYetToJoin = state === 'provisioning' && reason?.params.since === 'ever';
+  if (NOT_EVALUATED.includes(state) || status === 'unknown' || isYetToJoin) return state;
+  const next = observedState(conditions, hasProfile);
   return canTransition(NODE_STATE_TRANSITIONS, state, next) ? next : state;
 }
 

@@ -203,9 +203,13 @@ async function raiseIncident(
     (await findCommand(tx, ref, 'COMPENSATE')) ??
     (await findCommand(tx, ref, 'CONFIRM')) ??
     (await findCommand(tx, ref, 'UPGRADE'));
+  const report = resultOf(last) ?? null;
+  // A node that runs although its undo is unfinished has not recovered by being well.
+  const isUnwell =
+    !report || report.outcome === Outcome.COMPLETED || (report.outcome !== Outcome.REFUSED && !report.runningChecksum);
   const runs = end.keptNewRelease
     ? `The node was left untouched on ${rollout.target_version}.`
-    : whatRuns(rollout.target_version, row, resultOf(last) ?? null);
+    : whatRuns(rollout.target_version, row, report);
   await openIncident(tx, {
     category,
     severity: 'critical',
@@ -214,6 +218,7 @@ async function raiseIncident(
     dedupeKey: attemptIdOf(ref),
     summary: `${what}. ${runs} ${failureMessage(row, end.reason)} ${next}`,
     recoveryPlan: rollout.recovery_plan,
+    details: { was_unwell: isUnwell && !end.keptNewRelease },
     reason: withDirection(row, end.reason),
     actor: ACTOR,
   });

@@ -79,3 +79,11 @@ it('an incident that a person resolved is not opened again', async () => {
   await database.db.updateTable('incidents').set({ status: 'resolved' }).where('rollout_id', '=', id).execute();
   expect(await watchTwice(id)).toMatchObject([{ status: 'resolved' }]);
 });
+
+it('the incident ends once the rollout has started a node', async () => {
+  const id = await rolloutAt(500);
+  await watchTwice(id);
+  const node = await insertNode(database.db, { chain_profile_id: `height-${chains}` });
+  await insertRolloutNode(database.db, id, node, { status: 'in_progress', attempt_count: 1 });
+  expect(await watchTwice(id)).toMatchObject([{ status: 'resolved' }]);
+});

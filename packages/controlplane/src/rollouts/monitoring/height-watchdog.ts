@@ -3,7 +3,7 @@ import { sql } from 'kysely';
 import type { Database, Db } from '../../db/database.ts';
 import type { Reconciler } from '../../feature/feature.ts';
 import { storedReason, storedReasons } from '../../http/views.ts';
-import { openIncident } from '../../incidents/open-incident.ts';
+import { type Finding, LastingIncidents } from '../../incidents/lasting-incidents.ts';
 import { noteHeightsReached } from '../store/rollout-row.ts';
 
 /** How long a rollout may be idle after its height before an incident is opened. */
@@ -18,12 +18,12 @@ export function heightWatchdog(db: Database): Reconciler {
   };
 }
 
-/** @returns how many incidents were opened */
+/** @returns how many incidents were opened or resolved */
 export async function watchHeights(db: Db): Promise<number> {
   await noteHeightsReached(db);
-  const idle = await idleRollouts(db);
-  for (const rollout of idle) await raise(db, rollout);
-  return idle.length;
+  const whenOver = 'The rollout has started a node, or has ended.';
+  const incidents = new LastingIncidents({ actor: 'system:height-watchdog', categories: ['height_passed'], whenOver });
+  return incidents.update(db, (await idleRollouts(db)).map(findingOf), new Date());
 }
 
 interface IdleRollout {
@@ -38,7 +38,6 @@ interface IdleRollout {
   readonly recoveryPlan: string | null;
 }
 
-/** Reports each rollout once: a resolved incident is not reopened. */
 async function idleRollouts(db: Db): Promise<IdleRollout[]> {
   const { rows } = await sql<IdleRollout>`
     select r.id, r.chain_profile_id as chain, r.start_at_height as height, r.height_reached_at as "reachedAt", r.status,
@@ -48,17 +47,15 @@ async function idleRollouts(db: Db): Promise<IdleRollout[]> {
      where r.status in ('pending', 'running', 'paused') and r.direction = 'upgrade'
        and r.height_reached_at < clock_timestamp() - make_interval(secs => ${IDLE_AFTER_HEIGHT_MS / 1000})
        and not exists (select 1 from rollout_nodes n where n.rollout_id = r.id and n.attempt_count > 0)
-       and not exists (select 1 from incidents i where i.dedupe_key = 'height_passed:' || r.id)
-     order by r.id
-       for no key update of r skip locked`.execute(db);
+     order by r.id`.execute(db);
   return rows;
 }
 
-async function raise(db: Db, rollout: IdleRollout): Promise<void> {
+function findingOf(rollout: IdleRollout): Finding {
   const { id, chain, height } = rollout;
   const since = rollout.reachedAt.toISOString();
   const why = whyIdle(rollout);
-  await openIncident(db, {
+  return {
     category: 'height_passed',
     severity: 'critical',
     rolloutId: id,
@@ -66,8 +63,8 @@ async function raise(db: Db, rollout: IdleRollout): Promise<void> {
     summary: `${chain} reached height ${height} at ${since}, and rollout ${id} has not started any node. ${why} Start or resume it, or cancel it.`,
     recoveryPlan: rollout.recoveryPlan,
     reason: reason('height_passed_idle', { height, since, why }),
-    actor: 'system:height-watchdog',
-  });
+    isAccepted: () => true,
+  };
 }
 
 /** The recorded reason that the rollout is waiting. */

@@ -1,7 +1,12 @@
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
-import type { RolloutSnapshot, TroubledNode } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import type {
+  FleetNodeFacts,
+  RolloutSnapshot,
+  TroubledNode,
+} from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
+import { isAmong, loadUnwell } from '../../nodes/node-conditions.ts';
 
 /** The health checks that block a rollout: stalled ones, and passed ones whose node is catching up or in trouble. */
 export async function loadHealthHolds(
@@ -56,4 +61,22 @@ async function loadEarlierRegressions(db: Db, groupId: string): Promise<Troubled
     why: messageOf(row.watch_reason as Reason),
     regressedAt: row.regressed_at?.getTime() ?? null,
   }));
+}
+
+/** Adds what the `state` of an upgraded canary does not show. */
+export async function withCanaryHealth(
+  db: Db,
+  { rollout, nodes }: Pick<RolloutSnapshot, 'rollout' | 'nodes'>,
+  now: Date,
+  fleet: Map<string, FleetNodeFacts>,
+): Promise<Map<string, FleetNodeFacts>> {
+  const ids = nodes.filter((row) => row.batchIndex === 0 && row.status === 'succeeded').map(({ nodeId }) => nodeId);
+  if (rollout.strategy !== 'canary' || ids.length === 0) return fleet;
+  for (const [id, { conditions }] of await loadUnwell(db, now, isAmong(ids))) {
+    const { Healthy, Signing } = conditions;
+    const reportsFault = Healthy.status === 'false' || Signing?.status === 'false';
+    const node = fleet.get(id);
+    if (node) fleet.set(id, { ...node, reportsFault, isUnanswered: Healthy.reason?.code === 'probe_failed' });
+  }
+  return fleet;
 }

@@ -17,6 +17,7 @@ import type { Db } from '../../db/database.ts';
 import type { RolloutControlsTable, RolloutsTable } from '../../db/generated/tables.ts';
 import { SIGNS } from '../../nodes/down-validators.ts';
 import { isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
+import { isUnobserved } from '../../nodes/node-conditions.ts';
 import { loadHolds } from '../../nodes/node-holds.ts';
 import { loadDuties } from '../../nodes/node-readings.ts';
 import { loadAwaitedInRotation } from '../../nodes/node-rotations.ts';
@@ -28,7 +29,7 @@ import { isBesideOwner } from '../store/chain-owner.ts';
 import { followersOf } from '../store/rollout-row.ts';
 import { loadCurrentBatch } from './load-current-batch.ts';
 import { withForkPositions } from './load-fork-positions.ts';
-import { loadHealthHolds } from './load-health-holds.ts';
+import { loadHealthHolds, withCanaryHealth } from './load-health-holds.ts';
 import { withAwaitedForks } from './load-known-forks.ts';
 import { loadLaterStaging } from './load-later-staging.ts';
 import { loadFactsOfStart, loadNodeFacts } from './load-node-facts.ts';
@@ -96,9 +97,9 @@ export async function loadRolloutSnapshot(
   const fleet = await withDuties(
     db,
     (await chains.dutyNames?.(chainId)) ?? [],
-    await loadFleet(db, rolloutId, now, fleetOf(scope, own, now)),
+    await withCanaryHealth(db, own, now, await loadFleet(db, rolloutId, now, fleetOf(scope, own, now))),
   );
-  const chain = await loadChain(db, chainId, chains);
+  const chain = await loadChain(db, chainId, chains, now);
   const positioned = await withForkPositions(db, rollout, chain, await withEarlierArming(db, rollout, fleet));
   const isStaged = async (component: Selectable<RolloutsTable>): Promise<boolean> => {
     const facts = await loadTrustOf(db, component, chains);
@@ -198,10 +199,10 @@ export async function loadControls(db: Db, rolloutId: string): Promise<RolloutCo
   }));
 }
 
-async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): Promise<ChainFacts> {
+async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits, now: Date): Promise<ChainFacts> {
   const heights = await db
-    .selectFrom('chain_heights')
-    .select(['best_height', 'grew_at', 'block_interval_ms'])
+    .selectFrom('chain_heights as h')
+    .select(['best_height', 'grew_at', 'block_interval_ms', isUnobserved(now).as('is_unobserved')])
     .select(({ selectFrom }) =>
       selectFrom('node_components as c')
         .innerJoin('nodes as n', 'n.id', 'c.node_id')
@@ -218,6 +219,7 @@ async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits): P
     bestHeight: heights?.best_height ?? null,
     heightGrewAt: heights?.grew_at.getTime() ?? null,
     blockIntervalMs: heights?.block_interval_ms ?? null,
+    ...(heights?.is_unobserved && { isUnobserved: true }),
     haltNoticeHeights: heights?.halt_heights?.map(Number) ?? [],
     maxBlockIntervalMs: await chains.maxBlockIntervalMs(chainProfileId),
   };
@@ -255,7 +257,6 @@ async function loadFleet(
       'n.labels',
       'n.state',
       'n.last_heartbeat_at',
-      'n.application_health',
       'n.quarantined_at',
     ])
     .select(({ selectFrom }) =>
@@ -287,7 +288,6 @@ async function loadFleet(
         state: row.state,
         online: isOnline(row.last_heartbeat_at, now),
         lastHeartbeatAt: row.last_heartbeat_at?.getTime() ?? null,
-        reportsFault: row.application_health === 'critical' || row.application_health === 'degraded',
         quarantined: row.quarantined_at !== null,
         // While the node is offline, a suspended attempt blocks no other rollout; the offline policy applies.
         busyWithRolloutId: row.busy ?? (isOnline(row.last_heartbeat_at, now) ? row.suspended_in : null),

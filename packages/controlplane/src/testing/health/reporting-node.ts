@@ -4,12 +4,10 @@ import { type ComponentReport, ComponentReportSchema, RuntimeType } from '@hoodc
 import type { Selectable, Updateable } from 'kysely';
 import type { IncidentsTable, NodesTable } from '../../db/generated/tables.ts';
 import { ChainEvaluators } from '../../health/chain-evaluators.ts';
-import { componentIncidents } from '../../health/component-incidents.ts';
-import { duplicateKeys } from '../../health/duplicate-keys.ts';
+import { healthFeature } from '../../health/health-feature.ts';
 import { heartbeatEvaluator } from '../../health/heartbeat-evaluator.ts';
 import { storeHeartbeats } from '../../health/heartbeat-ingest.ts';
 import { upgradeWatch } from '../../health/upgrade-watch.ts';
-import { validatorIncidents } from '../../health/validator-incidents.ts';
 import { findNode } from '../../nodes/node-read-model.ts';
 import { chainHealth, type HealthFixture, NEW } from './health-fixture.ts';
 
@@ -68,7 +66,8 @@ export async function reportingNode(
       return findNode(db, node.nodeId);
     },
     async incidents(seconds = 20) {
-      for (const loop of [validatorIncidents, duplicateKeys, componentIncidents].map((make) => make(services))) {
+      const { reconcilers = [] } = healthFeature(services, async () => chainHealth(health));
+      for (const loop of reconcilers.filter(({ name }) => /-incidents$|^duplicate-keys$/.test(name))) {
         for (const ago of [seconds, 0]) await loop.run(new Date(Date.now() - ago * 1000));
       }
       return db

@@ -5,6 +5,7 @@ import type { CandidateNode } from '@hoodcloud/domain/governance/node-to-ask';
 import type { Voter } from '@hoodcloud/domain/governance/poll-step';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
+import { loadUnwell } from '../../nodes/node-conditions.ts';
 
 /** A chain whose governance is read. */
 export interface WatchedChain extends Omit<GovernanceWatch, 'enabled'> {
@@ -27,8 +28,8 @@ export interface ChainNode extends CandidateNode {
 
 /** The chain's nodes that have joined, by name. */
 export async function readChainNodes(db: Db, { chain, binary }: WatchedChain): Promise<ChainNode[]> {
-  const { rows } = await sql<ChainNode>`
-    select n.id, n.name, n.height, n.sync_status = 'syncing' as "isSyncing",
+  const { rows } = await sql<Omit<ChainNode, 'isSyncing'>>`
+    select n.id, n.name, n.height,
            n.node_type = 'validator' or coalesce(n.voting_power, 0) > 0 as "isValidator",
            exists (select from agent_sessions s where s.node_id = n.id and s.ended_at is null) as "isConnected",
            'governance' = any(n.agent_capabilities) as "isAble",
@@ -37,7 +38,8 @@ export async function readChainNodes(db: Db, { chain, binary }: WatchedChain): P
       from nodes n left join node_components c on c.node_id = n.id and c.binary_name = ${binary}
      where n.chain_profile_id = ${chain} and n.removed_at is null and n.joined_at is not null
      order by n.name`.execute(db);
-  return rows;
+  const unwell = await loadUnwell(db, new Date(), sql`n.chain_profile_id = ${chain}`);
+  return rows.map((row) => ({ ...row, isSyncing: unwell.get(row.id)?.conditions.Synced.status === 'false' }));
 }
 
 /** The nodes that have a say about the plan, also while they cannot be asked. */

@@ -1,7 +1,7 @@
 import { endGovernancePoll, GOVERNANCE_REPORT_CHANNEL, readAskedNodes } from '../../commands/governance-queries.ts';
 import type { Database } from '../../db/database.ts';
 import type { Reconciler, Services } from '../../feature/feature.ts';
-import { reportDisagreements } from '../../incidents/disagreements.ts';
+import { disagreementsAbout } from '../../incidents/disagreements.ts';
 import type { ChainFiles } from '../../manifests/chain-files.ts';
 import { forgetSource } from '../../upcoming/store/source-status.ts';
 import { readProfiles } from '../polling/source-loop.ts';
@@ -71,7 +71,7 @@ function dueAt({ last_attempt_at, next_poll_at }: LastPoll, { poll_seconds }: Wa
 function switchOff(db: Database, chain: string): Promise<void> {
   return db.transaction().execute(async (tx) => {
     await endGovernancePoll(tx, chain);
-    await reportDisagreements(tx, `plan:${chain}`, []);
+    await disagreementsAbout(`plan:${chain}`).update(tx, [], new Date());
     await forgetSource(tx, { chain, source: 'governance' });
   });
 }

@@ -8,7 +8,7 @@ import type { NodeAnswer } from '@hoodcloud/domain/governance/poll-tally';
 import { askNode, endGovernancePoll } from '../../commands/governance-queries.ts';
 import type { Database } from '../../db/database.ts';
 import { storableJson } from '../../db/storable-json.ts';
-import { type Disagreement, reportDisagreements } from '../../incidents/disagreements.ts';
+import { type Disagreement, disagreementFinding, disagreementsAbout } from '../../incidents/disagreements.ts';
 import { recordAnnouncements } from '../../upcoming/store/announcements.ts';
 import { recordSourcePoll } from '../../upcoming/store/source-status.ts';
 import { readChainNodes, votersOf, type WatchedChain, whyNobody } from './candidate-nodes.ts';
@@ -42,7 +42,7 @@ export async function advancePoll(context: PollContext, answers: readonly NodeAn
   const step = nextPollStep({ chain, memory: cursor, voters: votersOf(nodes), answers, now: now.getTime() });
   if (step.kind === 'ask') return askNode(db, chain, step.node.id, queryOf(watched, cursor.state), now);
   if (answers.length === 0) {
-    return endPoll(context, { error: whyNobody(nodes, watched.binary), cursor, disputes: [], soon: true });
+    return endPoll(context, { error: whyNobody(nodes, watched.binary), cursor, disputes: [], nodes, soon: true });
   }
   const disputes = step.disputes.flatMap((one) =>
     nodes.filter(({ name }) => name === one.node).map(({ id }) => ({ ...one, nodeId: id })),
@@ -50,7 +50,7 @@ export async function advancePoll(context: PollContext, answers: readonly NodeAn
   const { infoFiles, ...announced } = await announce(context, cursor, step);
   const { error, warning, memory, accepted } = step;
   const soon = accepted?.moreProposals ?? false;
-  return endPoll(context, { ...announced, error, warning, disputes, cursor: { ...memory, infoFiles }, soon });
+  return endPoll(context, { ...announced, error, warning, disputes, nodes, cursor: { ...memory, infoFiles }, soon });
 }
 
 async function storedCursor(db: Database, chain: string): Promise<Cursor | null> {
@@ -94,18 +94,23 @@ interface PollResult {
   readonly error: string | null;
   readonly warning?: string | null;
   readonly disputes: readonly Disagreement[];
+  readonly nodes: readonly { readonly id: string; readonly name: string }[];
   readonly cursor: Cursor;
   readonly soon: boolean;
 }
 
 function endPoll({ db, watched, now }: PollContext, result: PollResult): Promise<void> {
-  const { announcements, error, warning = null, disputes, cursor, soon } = result;
+  const { announcements, error, warning = null, disputes, nodes, cursor, soon } = result;
   const source = { chain: watched.chain, source: 'governance' } as const;
   const pauseMs = Math.min(watched.poll_seconds * 1000, soon ? SOON_MS : Number.POSITIVE_INFINITY);
   return db.transaction().execute(async (tx) => {
     await endGovernancePoll(tx, watched.chain);
     if (announcements) await recordAnnouncements(tx, { ...source, announcements });
-    await reportDisagreements(tx, `plan:${watched.chain}`, disputes);
+    const subject = `plan:${watched.chain}`;
+    const findings = disputes.map((one) => disagreementFinding(subject, one));
+    await disagreementsAbout(subject).update(tx, findings, now, ({ node_id }) =>
+      nodes.some(({ id, name }) => id === node_id && cursor.dissenters?.includes(name)),
+    );
     const nextPollAt = new Date(now.getTime() + pauseMs);
     await recordSourcePoll(tx, {
       ...source,

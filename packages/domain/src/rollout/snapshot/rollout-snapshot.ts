@@ -186,6 +186,8 @@ export interface FleetNodeFacts extends ScopedNode, NodePresence {
   readonly name: string;
   /** Its last heartbeat reported a fault; `state` follows only when the next one does too. */
   readonly reportsFault?: boolean;
+  /** It does not answer its probes. Its `state` is then `syncing`. */
+  readonly isUnanswered?: boolean;
   /** Another rollout's attempt is in flight on the node. */
   readonly busyWithRolloutId: string | null;
   /** An operator's hold, expired or not; null or omitted if there never was one or it was released. */

@@ -47,7 +47,12 @@ function failedReason(failures: readonly RolloutNodeFacts[]): Reason {
 function unhealthyReason(canaries: readonly RolloutNodeFacts[], { fleet }: RolloutSnapshot): Reason | null {
   for (const { nodeId } of canaries) {
     const node = fleet.get(nodeId);
-    const state = node === undefined ? 'unknown' : node.online ? node.state : 'offline';
+    const state =
+      node === undefined || (node.isUnanswered && node.state === 'syncing')
+        ? 'unknown'
+        : node.online
+          ? node.state
+          : 'offline';
     if (!(PROVEN_STATES as readonly string[]).includes(state)) {
       return reason('canary_unhealthy', { node: nodeId, state }, [nodeId]);
     }

@@ -1,0 +1,86 @@
+import { alertOf } from '@hoodcloud/domain/node/node-alerts';
+import { problemOf } from '@hoodcloud/domain/node/node-conditions';
+import { isRecovering } from '@hoodcloud/domain/node/silence';
+import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { sql } from 'kysely';
+import { groupBy } from '../db/batched.ts';
+import type { Db } from '../db/database.ts';
+import type { Reconciler, Services } from '../feature/feature.ts';
+import { type Finding, LastingIncidents, type StoredIncident } from '../incidents/lasting-incidents.ts';
+import { silenceCountsFrom } from '../nodes/liveness.ts';
+import type { ChainEvaluators } from './chain-evaluators.ts';
+import { haltFindings, hostFindings } from './outage-findings.ts';
+import { hostOf, loadSuspects, type Suspect } from './suspects.ts';
+import { ACTOR, isInDoubt, type Surroundings, validatorFindings } from './validator-findings.ts';
+
+/** Keeps incidents open for the conditions of chains and nodes. It sees them together, so that one cause is one page. */
+export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: ChainEvaluators): Reconciler {
+  const incidents = new LastingIncidents({
+    actor: ACTOR,
+    categories: ['validator_not_signing', 'validator_jailed', 'chain_halted', 'host_offline', 'node_unhealthy'],
+    whenOver: 'The problem is no longer reported.',
+    namesRollout: true,
+  });
+  return {
+    // The name is a lease that earlier releases take too, and a label of metrics.
+    name: 'validator-incidents',
+    intervalMs: 5_000,
+    run: async (now) => {
+      const suspects = await loadSuspects(db, now);
+      const members = suspects.filter(({ isGuest }) => !isGuest);
+      const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
+      const halts = await haltFindings(db, evaluators, suspects, now, recovering);
+      const silent = members.filter(({ conditions }) => conditions.Connected.status !== 'true');
+      const around: Surroundings = {
+        isRecovering: recovering,
+        haltedChains: new Set(halts.flatMap(({ chain, isExcused }) => (isExcused ? [] : (chain ?? [])))),
+        offlineHosts: groupBy(silent, (node) => hostOf(node).id),
+      };
+      const findings = [
+        ...halts,
+        ...(await validatorFindings(db, incidents, suspects, around)),
+        ...hostFindings(around),
+        ...members.flatMap((node) => nodeFinding(db, node, around)),
+      ];
+      const unwell = new Set(
+        members.filter((one) => problemOf(one.conditions) && one.downAs !== 'standby').map(({ id }) => id),
+      );
+      return incidents.update(
+        db,
+        findings,
+        now,
+        (one) => one.category === 'node_unhealthy' && unwell.has(one.node_id ?? ''),
+      );
+    },
+  };
+}
+
+function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings): Finding[] {
+  const { id, name, conditions } = node;
+  const alert = alertOf(conditions);
+  const hasOtherIncident = isInDoubt(node) || node.hasUpgradePage || haltedChains.has(node.chain);
+  const isPlanned = node.inMaintenance || node.isRestarting || node.downAs === 'standby';
+  if (alert === null || hasOtherIncident || isPlanned) return [];
+  // A node that has never answered is being set up.
+  const severity = node.height === null ? 'warning' : alert.severity;
+  return [
+    {
+      category: 'node_unhealthy',
+      severity,
+      nodeId: id,
+      dedupeKey: `node_unhealthy:${id}:${severity}`,
+      summary: `${name} is not healthy. ${messageOf(alert.reason)} See hoodctl node show ${name}.`,
+      reason: alert.reason,
+      lastsMs: alert.lastsMs,
+      isAccepted: async (resolved) => !(await wasHealthySince(db, resolved)),
+    },
+  ];
+}
+
+async function wasHealthySince(db: Db, { node_id, created_at }: StoredIncident): Promise<boolean> {
+  const { rows } = await sql`
+    select from events
+     where node_id = ${node_id} and kind = 'node_state_changed' and data ->> 'to' = 'healthy'
+       and occurred_at > ${created_at} limit 1`.execute(db);
+  return rows.length > 0;
+}

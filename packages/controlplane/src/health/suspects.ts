@@ -1,0 +1,45 @@
+import type { DownAs } from '@hoodcloud/domain/node/down-as';
+import { sql } from 'kysely';
+import type { Db } from '../db/database.ts';
+import { DOWN_AS, IS_REPLACED, IS_STOPPED_IN_CHECK } from '../nodes/down-as.ts';
+import { onlineAt } from '../nodes/liveness.ts';
+import { loadConditions, mayBeUnwell, type ObservedNode } from '../nodes/node-conditions.ts';
+
+/** A node that may need an incident. */
+export interface Suspect extends ObservedNode {
+  /** An upgrade is changing it, and judges it. */
+  readonly inMaintenance: boolean;
+  /** We are restarting it to set or clear a halt height. */
+  readonly isRestarting: boolean;
+  readonly isReplaced: boolean;
+  readonly downAs: DownAs | null;
+  readonly hasUpgradePage: boolean;
+  /** It waits for approval, or is on its way to another control plane. */
+  readonly isGuest: boolean;
+  /** Where a silent node last ran. Nodes share a host if their agents last reported the same boot. */
+  readonly host: { readonly id: string; readonly name: string } | null;
+}
+
+/** A rollout has paged somebody about the node `n` within the last hour. An older page may be about something else. */
+export const HAS_UPGRADE_PAGE = sql`((n.id in (
+  select node_id from incidents
+   where status <> 'resolved' and severity = 'critical' and rollout_id is not null
+     and created_at > now() - interval '1 hour')) is true)`;
+
+export async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
+  const which = sql`n.state not in ('terminating', 'terminated', 'failed') and n.last_heartbeat_at is not null
+    and (${mayBeUnwell(now)} or n.signing ? 'keyLoss')`;
+  const more = sql`
+    n.state = 'maintenance' and not ${IS_STOPPED_IN_CHECK} as "inMaintenance", ${IS_REPLACED} as "isReplaced",
+    ${DOWN_AS} as "downAs", ${HAS_UPGRADE_PAGE} as "hasUpgradePage",
+    n.pending_approval or n.moved_out_at is not null as "isGuest",
+    n.id in (select rn.node_id from halt_restarts hr join rollout_nodes rn on rn.id = hr.rollout_node_id
+              where hr.status in ('restarting', 'checking')) as "isRestarting",
+    (select jsonb_build_object('id', md5(s.boot_id || s.hostname), 'name', s.hostname) from agent_sessions s
+      where s.node_id = n.id and s.boot_id <> '' and not ${onlineAt(now)} order by s.connected_at desc limit 1) as host`;
+  return [...(await loadConditions<Suspect>(db, now, which, more)).values()];
+}
+
+export function hostOf({ host, id, name }: Suspect): NonNullable<Suspect['host']> {
+  return host ?? { id, name };
+}

@@ -1,0 +1,188 @@
+import { randomUUID } from 'node:crypto';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { resolveIncident } from '../incidents/incident-service.ts';
+import { openIncident } from '../incidents/open-incident.ts';
+import { HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
+import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
+
+let fixture: HealthFixture;
+let chain: string;
+beforeAll(async () => {
+  fixture = await HealthFixture.create();
+});
+beforeEach(async () => {
+  chain = randomUUID();
+  await fixture.db.updateTable('nodes').set({ state: 'terminated', maintenance_owner: null }).execute();
+  await fixture.db.updateTable('incidents').set({ status: 'resolved' }).execute();
+});
+afterAll(() => fixture.dispose());
+
+const STOPPED = { active: false, mainPid: 0, metrics: [], metricsError: 'connection refused' };
+const at = (height) => ({ metrics: metricsOf({ height }) });
+const validator = (identity, turns = 'SS') => signs(turns, { keys: { identity, count: 1 } });
+
+async function aNode(report = {}, hostname = randomUUID()) {
+  const node = await reportingNode(fixture, { chain });
+  await fixture.db.updateTable('agent_sessions').set({ hostname }).where('node_id', '=', node.nodeId).execute();
+  return { ...node, name: (await node.report(report)).name };
+}
+
+/** Of the whole fleet, once its present state has lasted for so many seconds. */
+async function pages(node, seconds) {
+  await node.incidents(seconds);
+  return fixture.db.selectFrom('incidents').selectAll().where('status', '=', 'open').execute();
+}
+
+const setChain = (values) =>
+  fixture.db.updateTable('chain_heights').set(values).where('chain_profile_id', '=', chain).execute();
+const silence = (node) => node.set({ last_heartbeat_at: fixture.zero });
+
+it('a dead host is one page that names its nodes, until the last of them is back', async () => {
+  const nodes = [await aNode({}, 'rpc-host'), await aNode({}, 'rpc-host')];
+  for (const node of nodes) await silence(node);
+  expect(await pages(nodes[0], 10)).toEqual([]);
+  const open = await pages(nodes[0], 60);
+  expect(open).toMatchObject([{ category: 'host_offline', severity: 'critical', chain_profile_id: chain }]);
+  for (const { name } of nodes) expect(open[0].summary).toContain(name);
+  await nodes[0].report({});
+  expect(await pages(nodes[0], 60)).toMatchObject([{ id: open[0].id }]);
+  await nodes[1].report({});
+  expect(await pages(nodes[0], 0)).toEqual([]);
+});
+
+it('a dead host with validators is one page, ten seconds after it counts as offline', async () => {
+  const nodes = [await aNode(validator('AA'), 'v'), await aNode(validator('BB'), 'v'), await aNode({}, 'v')];
+  for (const node of nodes) await silence(node);
+  const open = await pages(nodes[0], 10);
+  expect(open).toMatchObject([{ category: 'validator_not_signing' }]);
+  for (const { name } of nodes) expect(open[0].summary).toContain(name);
+  expect(await pages(nodes[0], 600)).toHaveLength(1);
+});
+
+it('an older incident of one validator does not hide the death of its host', async () => {
+  const [old, other] = [await aNode(validator('AA'), 'w'), await aNode(validator('BB'), 'w')];
+  await old.report(validator('AA', 'SSMMMMM'));
+  expect(await pages(old, 20)).toHaveLength(1);
+  for (const node of [old, other]) await silence(node);
+  expect(await other.incidents(20)).toMatchObject([{ category: 'validator_not_signing' }]);
+});
+
+it('many hosts that fall silent together are one page', async () => {
+  const nodes = [];
+  for (let count = 0; count < 6; count += 1) nodes.push(await aNode());
+  for (const node of nodes) await silence(node);
+  expect(await pages(nodes[0], 60)).toMatchObject([{ summary: expect.stringContaining('6 hosts') }]);
+});
+
+it('a halted chain is one page, whatever its nodes are, until it has a new block', async () => {
+  const reports = [validator('AA'), validator('BB'), {}];
+  const nodes = [];
+  for (const report of reports) nodes.push(await aNode(report));
+  await setChain({ grew_at: fixture.zero });
+  for (const [index, node] of nodes.entries()) {
+    await node.set({ height_grew_at: fixture.zero });
+    await node.report(reports[index]);
+  }
+  expect(await pages(nodes[0], 600)).toMatchObject([{ category: 'chain_halted', severity: 'critical' }]);
+  for (const [index, node] of nodes.entries()) await node.report({ ...reports[index], ...at(6) });
+  expect(await pages(nodes[0], 0)).toEqual([]);
+});
+
+it('the halt for a planned fork pages only if it lasts', async () => {
+  const node = await aNode();
+  await insertRollout(fixture.db, {
+    chain_profile_id: chain,
+    status: 'running',
+    start_at_height: 6,
+    created_at: fixture.at(-9),
+  });
+  await setChain({ grew_at: fixture.zero });
+  await node.set({ height_grew_at: fixture.zero });
+  await node.report({});
+  expect(await pages(node, 300)).toEqual([]);
+  expect(await pages(node, 700)).toMatchObject([{ category: 'chain_halted' }]);
+});
+
+it('a node that somebody has stopped pages nobody, and does not make its chain halted', async () => {
+  const node = await aNode();
+  await setChain({ grew_at: fixture.zero });
+  await node.report(STOPPED);
+  expect(await pages(node, 120)).toEqual([]);
+  expect(await pages(node, 600)).toMatchObject([{ category: 'node_unhealthy', severity: 'warning' }]);
+});
+
+it.each([
+  ['crashes', { ...STOPPED, crashed: true }, 'crash_loop', 'has crashed'],
+  ['hangs', { metrics: [], metricsError: 'status timed out' }, 'node_unhealthy', 'status timed out'],
+  ['calls itself synced far behind the others', at(50), 'node_unhealthy', '50 blocks behind'],
+  ['misses two blocks in five', { ...signs('MMSSS'.repeat(10)), ...at(100) }, 'node_unhealthy', 'of its last'],
+])('a node that %s is one page, which names the rollout before it', async (_, report, category, text) => {
+  const [node] = [await aNode(), await aNode(at(100)), await aNode(at(100))];
+  await setChain({ block_interval_ms: 1_000 });
+  const rollout = await insertRollout(fixture.db, { chain_profile_id: chain, status: 'completed' });
+  await insertRolloutNode(fixture.db, rollout, node.nodeId, {
+    status: 'succeeded',
+    attempt_count: 1,
+    ended_at: new Date(),
+  });
+  expect((await node.report(report)).state).not.toBe('healthy');
+  const open = await pages(node, 100);
+  expect(open).toMatchObject([{ category, severity: 'critical', summary: expect.stringContaining(text) }]);
+  expect(open[0].summary).toContain(rollout);
+  await node.report({ ...(report.signing && signs('S'.repeat(50))), ...at(100) });
+  expect(await pages(node, 0)).toEqual([]);
+});
+
+it('silence does not end the incident of a node, and resolving it accepts only this outage', async () => {
+  const node = await aNode();
+  const hangs = { metrics: [], metricsError: 'status timed out' };
+  await node.report(hangs);
+  const [{ id }] = await pages(node, 100);
+  await silence(node);
+  expect(await pages(node, 0)).toMatchObject([{ id }]);
+  await node.report(hangs);
+  await resolveIncident(fixture.db, { id, actor: 'key:ann' });
+  expect(await pages(node, 100)).toEqual([]);
+  await node.report(at(6));
+  await node.report(hangs);
+  expect(await pages(node, 100)).toHaveLength(1);
+});
+
+it('an active validator that was never seen signing is not excused for ever', async () => {
+  const node = await aNode(signs(''));
+  expect(await pages(node, 600)).toEqual([]);
+  expect(await pages(node, 3_600)).toMatchObject([{ category: 'validator_not_signing' }]);
+});
+
+it.each([
+  ['upgrade_failed', OLD, true, 0],
+  ['upgrade_failed', OLD, false, 1],
+  ['upgrade_rollback_failed', NEW, true, 0],
+  ['upgrade_rollback_failed', OLD, true, 1],
+])(
+  '%s ends with the recovery of its node only if that is what it asked for (%#)',
+  async (category, previous, was_unwell, left) => {
+    const node = await aNode();
+    const rolloutId = await insertRollout(fixture.db, { chain_profile_id: chain, status: 'failed' });
+    await insertRolloutNode(fixture.db, rolloutId, node.nodeId, {
+      status: 'failed',
+      previous_installed_checksum: previous,
+    });
+    await node.report({ ...STOPPED, crashed: true });
+    const incident = {
+      category,
+      severity: 'critical',
+      nodeId: node.nodeId,
+      rolloutId,
+      dedupeKey: rolloutId,
+      summary: 's',
+    };
+    await openIncident(fixture.db, { ...incident, reason: reason('node_down'), actor: 'a', details: { was_unwell } });
+    expect(await pages(node, 40)).toHaveLength(1);
+    await node.report({});
+    expect(await pages(node, 5)).toHaveLength(1);
+    expect(await pages(node, 40)).toHaveLength(left);
+  },
+);

@@ -1,0 +1,64 @@
+import { isSigned, MARKS, TURNS_KEPT } from './turns.ts';
+
+/** How often a validator misses. Its longest outage is left out, because one restart or pause is not a rate. */
+export interface MissRate {
+  readonly missed: number;
+  readonly turns: number;
+  readonly outages: number;
+}
+
+/** Fewer may be bad luck, or a restart and its rollback. */
+const OUTAGES = 3;
+
+function dueTurns(marks: string): string {
+  return [...marks].filter((mark) => mark === MARKS.missed || isSigned(mark)).join('');
+}
+
+export function missRate(marks: string): MissRate {
+  const due = dueTurns(marks);
+  const [longest = '', ...others] = (due.match(/M+/g) ?? []).toSorted((a, b) => b.length - a.length);
+  return { missed: others.join('').length, turns: due.length - longest.length, outages: others.length };
+}
+
+/** From 0 to 1. A few turns without a miss do not prove that it never misses. */
+export function missedShare(marks: string): number {
+  const { missed, turns } = missRate(marks);
+  return (missed + 1) / (turns + 10);
+}
+
+/** Such as `16 of its last 40`. */
+export function missedOf(marks: string): string {
+  const due = dueTurns(marks);
+  return `${due.split(MARKS.missed).length - 1} of its last ${due.length}`;
+}
+
+/** The least rise of the share that matters, and by how many standard deviations it must exceed chance. */
+const CLEARLY = { share: 0.15, deviations: 3.5 } as const;
+/** A smaller rise that has not become clear within this many turns is left to the watch. */
+const ENOUGH_TURNS = 60;
+
+/**
+ * Whether a validator misses more turns than `usualShare` explains.
+ * @returns `unclear` if it seems so, and further turns will tell
+ */
+export function compareMisses(marks: string, usualShare: number): 'no_worse' | 'unclear' | 'worse' {
+  const { missed, turns, outages } = missRate(marks);
+  const excess = missed - turns * usualShare;
+  // The usual share comes from a sample too.
+  const variance = turns * Math.max(usualShare, 0.1) * (1 - usualShare) * (1 + turns / TURNS_KEPT);
+  const limit = Math.max(CLEARLY.share * turns, CLEARLY.deviations * Math.sqrt(variance));
+  if (outages >= OUTAGES && excess >= limit) return 'worse';
+  return outages > 0 && excess > 0.1 * turns && turns < ENOUGH_TURNS ? 'unclear' : 'no_worse';
+}
+
+/** `missesOften` is false with fewer misses than this. */
+export const MANY_MISSES = 14;
+
+/** Whether it still misses so many turns that it is unwell, whatever it did before. */
+export function missesOften(marks: string): boolean {
+  const exceeds = (window: number, limit: number): boolean => {
+    const { missed, outages } = missRate(marks.slice(-window));
+    return outages >= OUTAGES && missed >= limit;
+  };
+  return marks.slice(-15).includes(MARKS.missed) && (exceeds(40, MANY_MISSES) || exceeds(100, 25));
+}
