@@ -54,17 +54,40 @@ export function nodeHealthText(node: NodeView & Pick<NodeDetail, 'unmet_rules'>)
   return `${node.application_health}, ${node.sync_status}${notes.length > 0 ? ` (${notes.join(', ')})` : ''}`;
 }
 
+/** Each condition that is not true, such as `Synced: false. The node is stuck at height 5.` A cause is given once. */
+export function conditionTexts({ conditions = [] }: Pick<NodeView, 'conditions'>): string[] {
+  return conditions.flatMap(({ type, status, reason }, index) => {
+    const earlier = conditions.slice(0, index);
+    const isExplained = earlier.some(
+      (one) => one.reason?.code === reason?.code || (one.type === 'Running' && one.reason),
+    );
+    return reason === null || isExplained ? [] : `${type}: ${status}. ${reason.sentence}`;
+  });
+}
+
+/** By reason code: what lists say of a node that is not healthy. */
+const CAUSE_LABELS: Readonly<Record<string, string>> = {
+  health_rule_unmet: 'fails its health rule',
+  sync_stalled: 'gets no blocks',
+  node_lagging: 'behind',
+  misses_often: 'misses often',
+  validator_not_signing: 'not signing',
+  validator_jailed: 'jailed',
+};
+
 /** The node's state with the labels of its problems, such as `healthy (drifted)`. */
 export function stateText(
   node: Pick<
     NodeView,
-    'components' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at' | 'moved_out_at'
+    'components' | 'conditions' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at' | 'moved_out_at'
   >,
 ): string {
   if (node.removed_at) return 'removed';
   if (node.moved_out_at) return 'moving';
   if (node.pending_approval) return 'pending approval';
-  const labels = [...new Set(componentProblems(node).map(({ label }) => label))];
+  const conditions = ['degraded', 'syncing'].includes(node.display_state) ? (node.conditions ?? []) : [];
+  const cause = conditions.flatMap(({ reason }) => CAUSE_LABELS[reason?.code ?? ''] ?? []).slice(0, 1);
+  const labels = [...new Set([...cause, ...componentProblems(node).map(({ label }) => label)])];
   if (node.observe_only) labels.push('read-only');
   const state = node.display_state === 'unknown' ? 'health unknown' : node.display_state;
   return labels.length === 0 ? state : `${state} (${labels.join(', ')})`;

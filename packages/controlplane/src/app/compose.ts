@@ -19,6 +19,7 @@ import { eventRelay } from '../events/event-relay.ts';
 import { type NatsPublisher, natsPublication } from '../events/nats-publisher.ts';
 import type { Feature, Services } from '../feature/feature.ts';
 import type { ChainHealthSource } from '../health/chain-health.ts';
+import { conditionMetrics } from '../health/condition-metrics.ts';
 import { healthFeature } from '../health/health-feature.ts';
 import { incidentRoutes } from '../incidents/incident-routes.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';
@@ -171,6 +172,7 @@ function temporalFeature(parts: Parts): Feature {
       commandExpiry(db),
       silentHosts(db),
       queueMetrics(db, metrics),
+      conditionMetrics(db, metrics),
     ],
   };
 }

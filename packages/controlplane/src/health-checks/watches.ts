@@ -1,4 +1,4 @@
-import type { Reason } from '@hoodcloud/domain/reasons/reasons';
+import type { WatchVerdict } from '@hoodcloud/domain/health/upgrade-watch';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
@@ -8,17 +8,20 @@ export const HAS_LATER_ATTEMPT: RawBuilder<boolean> = sql<boolean>`exists (
   select from rollout_nodes later where later.node_id = v.node_id and later.started_at > v.ended_at)`;
 
 /**
- * Records what the watch after a passed check has found, or that the node is well again. A regression ends the watch.
+ * Records what the watch after a passed check has found, or that the node is well again. A regression ends the watch,
+ * and so does a change by hand.
  * @returns false if that was already recorded
  */
-export async function noteWatch(tx: Db, id: string, why: Reason | null, hasRegressed: boolean): Promise<boolean> {
-  const stored = why && storableJson(why);
+export async function noteWatch(tx: Db, id: string, verdict: WatchVerdict): Promise<boolean> {
+  const stored = 'reason' in verdict ? storableJson(verdict.reason) : null;
+  const hasRegressed = verdict.kind === 'regressed';
+  const isOver = hasRegressed || verdict.kind === 'changed_by_hand';
   const { numAffectedRows } = await sql`
     update health_validations
        set watch_reason = ${stored}::jsonb, regressed_at = case when ${hasRegressed} then clock_timestamp() end,
-           watch_until = case when not ${hasRegressed} then watch_until end
+           watch_until = case when not ${isOver} then watch_until end
      where id = ${id} and watch_until is not null
-       and (${hasRegressed} or watch_reason is distinct from ${stored}::jsonb)`.execute(tx);
+       and (${isOver} or watch_reason is distinct from ${stored}::jsonb)`.execute(tx);
   return Boolean(numAffectedRows);
 }
 

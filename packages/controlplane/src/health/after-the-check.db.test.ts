@@ -131,3 +131,22 @@ it('an attempt soon after another is held to the older baseline, but counts only
   await recordBaselines(fixture.db, new ChainEvaluators(async () => chainHealth({}), fixture.services.log));
   expect((await fixture.validationRow(id)).baseline.signing).toMatchObject({ keys: { identity: 'AA' }, lastTurn: 7 });
 });
+
+it('an unchanged validator that stops signing holds the rollout, unless somebody has stopped it', async () => {
+  const [node, validator] = [await aNode({ chain: 'behind' }), await aNode({ chain: 'behind' })];
+  await validator.report(signs('SS'));
+  const { rollout_id } = await passedCheck(node);
+  const running = { status: 'running', ended_at: null, chain_profile_id: 'behind' };
+  await fixture.db.updateTable('rollouts').set(running).where('id', '=', rollout_id).execute();
+  const troubledBy = async (report) => {
+    await validator.report(report);
+    await node.watch();
+    return (await loadHealthHolds(fixture.db, rollout_id)).troubled;
+  };
+  expect(await troubledBy(signs('SSMMMMM'))).toMatchObject([{ regressedAt: null }]);
+  expect(await troubledBy({ ...signs('SSMMMMM'), active: false })).toEqual([]);
+  await validator.set({ signed_at: new Date(Date.now() - 90_000) });
+  await sql`update node_heartbeats set received_at = received_at - interval '3 minutes'`.execute(fixture.db);
+  await node.report({});
+  expect(await troubledBy(signs('SSMMMMM'))).toMatchObject([{ regressedAt: expect.any(Number) }]);
+});

@@ -1,4 +1,4 @@
-import type { HealthInput, PeerHeights } from '@hoodcloud/domain/health/health-input';
+import type { Bystander, HealthInput, PeerHeights } from '@hoodcloud/domain/health/health-input';
 import { evaluateHealth, type HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { DEFAULT_WATCH_SECONDS } from '@hoodcloud/domain/health/upgrade-watch';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
@@ -12,7 +12,7 @@ import type { ChainEvaluators, KnownChain } from './chain-evaluators.ts';
 import { endValidation, escalateStall, markStalled } from './end-validation.ts';
 import { maxBlockIntervalMs, READINGS_CHANNEL } from './heartbeat-ingest.ts';
 import { loadOneWayData } from './load-one-way-data.ts';
-import { loadPeerHeights } from './load-witnesses.ts';
+import { loadBystanders, loadPeerHeights } from './load-witnesses.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
 import { recordBaselines } from './record-baselines.ts';
 import { afterUnseenTakeover } from './unseen-takeover.ts';
@@ -47,13 +47,17 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
       nextMs = INTERVAL_MS;
       await recordBaselines(db, evaluators);
       const shared = { now: now.getTime(), silenceCountsFrom: await silenceCountsFrom(db, now) };
-      const peers = new Map<string, PeerHeights | null>();
+      const othersOf = new Map<string, { peers: PeerHeights | null; bystanders: Bystander[] }>();
       for await (const validation of openValidations(db, now)) {
         const { rolloutId } = validation;
         const chain = await evaluators.of(validation.chainProfileId);
         const clock = { now: shared.now, maxBlockIntervalMs: maxBlockIntervalMs(chain) };
-        if (!peers.has(rolloutId)) peers.set(rolloutId, await loadPeerHeights(db, validation, clock));
-        const input = inputOf(validation, chain, { ...shared, peers: peers.get(rolloutId) ?? null });
+        const others = othersOf.get(rolloutId) ?? {
+          peers: await loadPeerHeights(db, validation, clock),
+          bystanders: await loadBystanders(db, validation, now),
+        };
+        othersOf.set(rolloutId, others);
+        const input = inputOf(validation, chain, { ...shared, ...others });
         const verdict = await verdictOf(db, validation, await evaluate(db, validation, chain, input));
         if (verdict.kind === 'wait' || verdict.kind === 'stalled') {
           waiting.push({ id: validation.id, reasons: verdict.reasons });

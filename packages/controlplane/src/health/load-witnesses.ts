@@ -1,11 +1,12 @@
 import { medianOf } from '@hoodcloud/domain/health/agreement';
-import type { PeerHeights } from '@hoodcloud/domain/health/health-input';
-import { FOLLOW_MS } from '@hoodcloud/domain/health/height-progress';
+import type { Bystander, PeerHeights } from '@hoodcloud/domain/health/health-input';
+import { LOOK_BACK_MS } from '@hoodcloud/domain/health/height-progress';
 import { agreedHeight, type HeightWitness, type WitnessClock } from '@hoodcloud/domain/health/height-witnesses';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { OFFLINE_AFTER_MS, silenceCountsFrom } from '../nodes/liveness.ts';
+import { SIGNS } from '../nodes/down-validators.ts';
+import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
 
 /** Node IDs are random, so the first ones are a fair sample of a large fleet. */
 const SAMPLE = 101;
@@ -39,7 +40,7 @@ export async function loadWitnesses(
              extract(epoch from n.reference_grew_at)::float8 * 1000 as "referenceGrewAt"
         from nodes n
        where n.chain_profile_id = c.chain and n.height is not null and n.removed_at is null and ${only}
-         and (n.last_heartbeat_at > ${new Date(now.getTime() - OFFLINE_AFTER_MS)}
+         and (${onlineAt(now)}
               or (${recovering} and n.state not in ('down', 'failed', 'terminated')))
        order by n.id limit ${SAMPLE}) w`.execute(db);
   for (const { chain, id, referenceHeight: height, referenceGrewAt: grewAt, ...own } of rows) {
@@ -62,13 +63,13 @@ export async function loadPeerHeights(
   ];
   const ofAll = agreedHeight(await load(), clock);
   if (ofAll === null) return null;
-  const untouched = await load(sql`n.application_health in ('ok', 'degraded') and not exists (
-    select from rollout_nodes rn where rn.rollout_id = ${rolloutId} and rn.node_id = n.id and rn.attempt_count > 0)`);
+  const untouched = await load(sql`n.application_health in ('ok', 'degraded') and ${isUnchanged(rolloutId)}`);
   const untouchedHeight = agreedHeight(untouched, clock)?.height ?? null;
   const atHead = untouched.filter(({ height }) => height >= (untouchedHeight ?? 0));
   const bestHeight = Math.max(ofAll.height, untouchedHeight ?? 0);
   const earlierHeights: Record<number, number | null> = {};
-  for (const ms of FOLLOW_MS) earlierHeights[ms] = await loadHeightAt(db, chain, bestHeight, new Date(clock.now - ms));
+  for (const ms of LOOK_BACK_MS)
+    earlierHeights[ms] = await loadHeightAt(db, chain, bestHeight, new Date(clock.now - ms));
   return {
     bestHeight,
     earlierHeights,
@@ -88,4 +89,26 @@ async function loadHeightAt(db: Db, chain: string, reached: number, at: Date): P
     db,
   );
   return rows[0]?.height ?? null;
+}
+
+/** The validators that run and that the rollout has not changed. If there are many, those that are worst off. */
+export async function loadBystanders(
+  db: Db,
+  { rolloutId, chainProfileId }: { readonly rolloutId: string; readonly chainProfileId: string },
+  now: Date,
+): Promise<Bystander[]> {
+  const { rows } = await sql<Bystander>`
+    select n.name, n.signing, n.height, extract(epoch from n.signed_at)::float8 * 1000 as "signedAt",
+           coalesce(extract(epoch from n.last_heartbeat_at - n.height_grew_at)::float8 * 1000, 0) as "stillMs"
+      from nodes n
+     where n.chain_profile_id = ${chainProfileId} and n.signed_at is not null and ${SIGNS} and ${onlineAt(now)}
+       and n.state <> 'maintenance' and n.application_health in ('ok', 'degraded') and ${isUnchanged(rolloutId)}
+     order by n.signed_at limit ${SAMPLE}`.execute(db);
+  return rows;
+}
+
+/** The rollout has not attempted the node `n`. */
+export function isUnchanged(rolloutId: string): RawBuilder<boolean> {
+  return sql<boolean>`not exists (
+    select from rollout_nodes rn where rn.rollout_id = ${rolloutId} and rn.node_id = n.id and rn.attempt_count > 0)`;
 }

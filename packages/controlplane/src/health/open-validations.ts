@@ -22,6 +22,7 @@ export interface OpenValidation {
   readonly expectedChecksum: string;
   readonly healthWaitMs: number;
   readonly since: number;
+  readonly downtimeMs?: number | null;
   readonly nodeState: NodeState;
   /** The agent's current session; null when it has none. */
   readonly sessionId: string | null;
@@ -83,7 +84,7 @@ async function pageAfter(
     select v.id, v.node_id as "nodeId", n.name as "nodeName", v.rollout_id as "rolloutId",
            v.attempt_id as "attemptId", v.workflow_id as "workflowId", n.chain_profile_id as "chainProfileId",
            v.binary_name as "binaryName", v.expected_checksum as "expectedChecksum", v.health_wait_ms as "healthWaitMs",
-           extract(epoch from v.since)::float8 * 1000 as since, n.state as "nodeState",
+           extract(epoch from v.since)::float8 * 1000 as since, n.state as "nodeState", rn.downtime_ms as "downtimeMs",
            (select s.id from agent_sessions s where s.node_id = v.node_id and s.ended_at is null) as "sessionId",
            (select extract(epoch from s.connected_at)::float8 * 1000 from agent_sessions s
              where s.node_id = v.node_id and s.ended_at is null and s.connected_at > rn.started_at) as "reconnectedAt",

@@ -73,6 +73,8 @@ export function toReading({ received_at, session_id, report, judged }: StoredRea
     applicationHealth: own.application_health ?? 'unknown',
     syncStatus: own.sync_status ?? 'unknown',
     height: own.height ?? null,
+    nodeHeight: judged.height ?? null,
+    lagging: judged.lagging ?? false,
     ready: own.ready ?? null,
     probeError: own.error ?? null,
     referenceHeight: report.reference_height === undefined ? null : Number(report.reference_height),

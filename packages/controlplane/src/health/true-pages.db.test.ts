@@ -46,9 +46,9 @@ it('a dead host is one page that names its nodes, until the last of them is back
   const open = await pages(nodes[0], 60);
   expect(open).toMatchObject([{ category: 'host_offline', severity: 'critical', chain_profile_id: chain }]);
   for (const { name } of nodes) expect(open[0].summary).toContain(name);
-  await nodes[0].report({});
+  await nodes[0].set({ last_heartbeat_at: new Date() });
   expect(await pages(nodes[0], 60)).toMatchObject([{ id: open[0].id }]);
-  await nodes[1].report({});
+  await nodes[1].set({ last_heartbeat_at: new Date() });
   expect(await pages(nodes[0], 0)).toEqual([]);
 });
 

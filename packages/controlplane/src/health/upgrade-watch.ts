@@ -1,3 +1,4 @@
+import type { Bystander } from '@hoodcloud/domain/health/health-input';
 import { type Trouble, type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
 import { messageOf, type ReasonCode, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
@@ -7,9 +8,11 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { endCatchUps } from '../health-checks/check-results.ts';
 import { endWatches, HAS_LATER_ATTEMPT, noteWatch } from '../health-checks/watches.ts';
 import { openIncident } from '../incidents/open-incident.ts';
-import { OFFLINE_AFTER_MS } from '../nodes/liveness.ts';
+import { onlineAt } from '../nodes/liveness.ts';
+import { mayBeUnwell } from '../nodes/node-conditions.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
+import { isUnchanged, loadBystanders } from './load-witnesses.ts';
 import { loadValidations, type OpenValidation } from './open-validations.ts';
 import { inputOf, kindOf } from './validation-input.ts';
 
@@ -36,6 +39,7 @@ interface Suspect {
   /** An operator accepted it with its faults, so only a crash is news. */
   readonly wasForced: boolean;
   readonly crashed: readonly string[];
+  readonly isLatest: boolean;
   readonly version: string;
   readonly groupId: string | null;
 }
@@ -54,21 +58,31 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
         await db.transaction().execute((tx) => sweep(tx, at));
         sweptAt = now;
       }
-      const suspects = await loadSuspects(db, new Date(sweeps ? 0 : ranAt - OVERLAP_MS));
+      const suspects = await loadSuspects(db, at, new Date(sweeps ? 0 : ranAt - OVERLAP_MS));
       ranAt = now;
       if (suspects.size === 0) return 0;
-      const sharedBy = new Map<string, Trouble[]>();
+      const sharedBy = new Map<string, { shared: Trouble[]; bystanders: Bystander[] }>();
       let changed = 0;
       const chosen = sql`id = any(${[...suspects.keys()]}::uuid[])`;
       for await (const check of loadValidations(db, chosen, sql`${new Date(now - READINGS_MS)}`)) {
         const suspect = suspects.get(check.id);
         const chain = await evaluators.of(check.chainProfileId);
         if (!suspect) continue;
-        const shared = sharedBy.get(check.rolloutId) ?? (await sharedTrouble(db, check, now));
-        sharedBy.set(check.rolloutId, shared);
+        const others = sharedBy.get(check.rolloutId) ?? {
+          shared: await sharedTrouble(db, check, at),
+          bystanders: await loadBystanders(db, check, at),
+        };
+        sharedBy.set(check.rolloutId, others);
         const input = inputOf(check, chain, { now, peers: null, silenceCountsFrom: 0 });
-        const { passedAt, crashed, wasForced } = suspect;
-        const verdict = watchUpgrade({ ...input, passedAt, crashed, shared, ...(wasForced && { readings: [] }) });
+        const { passedAt, crashed, wasForced, isLatest } = suspect;
+        const verdict = watchUpgrade({
+          ...input,
+          ...others,
+          passedAt,
+          crashed,
+          isLatest,
+          ...(wasForced && { readings: [] }),
+        });
         if (await record(db, check, suspect, verdict)) changed += 1;
       }
       return changed;
@@ -80,11 +94,14 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
  * The watched checks whose heartbeats are worth reading. A node that exits at the next fork's height has not crashed,
  * and neither counts a component that was not healthy before.
  */
-async function loadSuspects(db: Db, heardSince: Date): Promise<Map<string, Suspect>> {
+async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<string, Suspect>> {
   const { rows } = await sql<Suspect>`
+    with latest as (
+      select (select rn.id from rollout_nodes rn where rn.rollout_id = o.id order by rn.started_at desc nulls last limit 1)
+        from rollouts o where o.status in ('running', 'paused') and o.strategy <> 'all_at_once')
     select v.id, extract(epoch from v.ended_at)::float8 * 1000 as "passedAt", coalesce(c.crashed, '{}') as crashed,
            v.reasons -> 0 ->> 'code' = 'passed_by_operator' as "wasForced", o.target_version as version,
-           o.group_id as "groupId"
+           o.group_id as "groupId", (rn.id in (table latest)) is true as "isLatest"
       from health_validations v
       join nodes n on n.id = v.node_id
       join rollout_nodes rn on rn.id = v.rollout_node_id
@@ -97,7 +114,7 @@ async function loadSuspects(db: Db, heardSince: Date): Promise<Map<string, Suspe
           from node_components where node_id = n.id) c
      where v.watch_until is not null and n.state <> 'maintenance' and n.last_heartbeat_at > ${heardSince}
        and (v.watch_reason is not null or c.has_release and (
-              c.crashed is not null or n.application_health <> 'ok' or n.sync_status <> 'synced'))
+              c.crashed is not null or ${mayBeUnwell(now)} or rn.id in (table latest)))
        and not ${HAS_LATER_ATTEMPT}`.execute(db);
   return new Map(rows.map((row) => [row.id, row]));
 }
@@ -106,30 +123,28 @@ async function loadSuspects(db: Db, heardSince: Date): Promise<Map<string, Suspe
  * The trouble that most of the chain's unchanged nodes have too. One of them is not enough, because a single node that
  * is always behind would excuse every release.
  */
-async function sharedTrouble(db: Db, { rolloutId, chainProfileId }: OpenValidation, now: number): Promise<Trouble[]> {
+async function sharedTrouble(db: Db, { rolloutId, chainProfileId }: OpenValidation, now: Date): Promise<Trouble[]> {
   const { rows } = await sql<Record<Trouble, boolean>>`
     select count(*) filter (where n.signing ->> 'status' = 'not_signing')
              > greatest(1, count(*) filter (where n.signing ->> 'status' = 'signing')) as signing,
            count(*) filter (where n.sync_status in ('syncing', 'stalled')) > greatest(1, count(*) / 2) as lag,
            count(*) filter (where n.application_health = 'degraded') > greatest(1, count(*) / 2) as health
       from nodes n
-     where n.chain_profile_id = ${chainProfileId} and n.last_heartbeat_at > ${new Date(now - OFFLINE_AFTER_MS)}
-       and not exists (select from rollout_nodes rn
-                        where rn.rollout_id = ${rolloutId} and rn.node_id = n.id and rn.attempt_count > 0)`.execute(db);
+     where n.chain_profile_id = ${chainProfileId} and ${onlineAt(now)} and ${isUnchanged(rolloutId)}`.execute(db);
   return (['signing', 'lag', 'health'] as const).filter((trouble) => rows[0]?.[trouble]);
 }
 
 function record(db: Database, check: OpenValidation, suspect: Suspect, verdict: WatchVerdict): Promise<boolean> {
   const { id, nodeId, nodeName, rolloutId, binaryName } = check;
   return db.transaction().execute(async (tx) => {
-    if (!(await noteWatch(tx, id, verdict.kind === 'well' ? null : verdict.reason, verdict.kind === 'regressed')))
-      return false;
+    if (!(await noteWatch(tx, id, verdict))) return false;
     if (!isEndedRollout(check.rolloutStatus)) await wakeRollout(tx, rolloutId);
     if (verdict.kind !== 'regressed') return true;
     const why = reason('upgrade_regressed', { node: nodeName, why: messageOf(verdict.reason) });
     await openIncident(tx, {
       category: 'upgrade_regressed',
-      severity: 'critical',
+      // A validator that is cut off has paged somebody by itself.
+      severity: verdict.reason.code === 'validator_cut_off' ? 'warning' : 'critical',
       nodeId,
       rolloutId,
       dedupeKey: `upgrade_regressed:${id}`,

@@ -1,5 +1,6 @@
 import type { UpgradeKind } from '@hoodcloud/domain/health/health-input';
 import { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy } from '@hoodcloud/domain/health/health-input';
+import { SENTRY } from '@hoodcloud/domain/node/node-types';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import type { KnownChain } from './chain-evaluators.ts';
 import { rulesOf } from './chain-health.ts';
@@ -15,6 +16,7 @@ function policyOf(validation: OpenValidation, chain: KnownChain | null): HealthP
     kind: kindOf(validation),
     resyncs: validation.resync,
     isRollback: validation.direction === 'rollback',
+    isSentry: validation.nodeType === SENTRY && binaryName !== AGENT_BINARY_NAME,
     expectsSigning: validation.nodeType === 'validator' && binaryName !== AGENT_BINARY_NAME,
   };
   if (!chain) return base;
@@ -47,11 +49,12 @@ export function kindOf(validation: OpenValidation): UpgradeKind {
 export function inputOf(
   validation: OpenValidation,
   chain: KnownChain | null,
-  shared: Required<Pick<HealthInput, 'now' | 'peers' | 'silenceCountsFrom'>>,
+  shared: Required<Pick<HealthInput, 'now' | 'peers' | 'silenceCountsFrom'>> & Pick<HealthInput, 'bystanders'>,
 ): HealthInput {
   return {
     ...shared,
     commandEndedAt: validation.since,
+    downtimeMs: validation.downtimeMs ?? null,
     sessionId: validation.sessionId,
     unreadable: validation.unreadable ?? null,
     reconnectedAt: validation.reconnectedAt ?? null,

@@ -1,4 +1,4 @@
-import { agentVersionText, nodeHealthText, stateText } from '@hoodcloud/contracts/http/component-text';
+import { agentVersionText, conditionTexts, nodeHealthText, stateText } from '@hoodcloud/contracts/http/component-text';
 import { holdText } from '@hoodcloud/contracts/http/node-holds';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
 import { nodeMessagesOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
@@ -88,6 +88,7 @@ function Whole({ node, isCurrent }: { readonly node: NodeDetail; readonly isCurr
 }
 
 function About({ node }: { readonly node: NodeView }) {
+  const conditions = conditionTexts(node).join(' ');
   const labels = Object.entries(node.labels).map(([name, value]) => `${name}=${value}`);
   return (
     <Facts
@@ -95,6 +96,7 @@ function About({ node }: { readonly node: NodeView }) {
         ['Chain', `${node.chain_profile_id} (${node.node_type})`],
         ['State', stateText(node)],
         ['Health', nodeHealthText(node)],
+        ['Conditions', conditions !== '' && <Untrusted key="conditions" text={conditions} />],
         ['Height', node.height?.toLocaleString('en')],
         [
           'Validator',

@@ -1,3 +1,4 @@
+import { missedShare } from '../signing/miss-rate.ts';
 import type { Signing } from '../signing/signing.ts';
 import { isRemoved, isValidator } from '../signing/signing-status.ts';
 import { MARKS, MISS_LIMIT, missedInARow, missesMost } from '../signing/turns.ts';
@@ -22,7 +23,7 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
   const vote = (holds: (reading: HealthReading) => boolean | null) => majority(sorted.map(holds));
   return {
     healthy: vote(({ applicationHealth }) => (applicationHealth === 'unknown' ? null : applicationHealth === 'ok')),
-    synced: vote(({ syncStatus }) => (syncStatus === 'unknown' ? null : syncStatus === 'synced')),
+    synced: vote(({ syncStatus, lagging }) => (syncStatus === 'unknown' ? null : syncStatus === 'synced' && !lagging)),
     ready: vote(({ ready }) => ready),
     runtimeHealthy: vote(({ runtimeHealth = null }) =>
       runtimeHealth === null || runtimeHealth === 'starting' ? null : runtimeHealth === 'healthy',
@@ -55,6 +56,7 @@ export function signingBaseline(reports: readonly Signing[]): SigningBaseline | 
     isValidator: isValidator(last),
     mustSign,
     wasSteady: mustSign && !missesMost(turns),
+    missedShare: missedShare(turns),
   };
 }
 

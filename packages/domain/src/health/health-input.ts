@@ -20,6 +20,10 @@ export interface HealthReading {
   readonly applicationHealth: ApplicationHealth;
   readonly syncStatus: SyncStatus;
   readonly height: number | null;
+  /** The height of its node, if that counts in another unit. */
+  readonly nodeHeight?: number | null;
+  /** Its node calls itself synced, but is far behind its chain. */
+  readonly lagging?: boolean;
   /** Whether `ready_expression` holds; null when the chain has none or its metrics are missing. */
   readonly ready: boolean | null;
   /** Why the health or the height is unknown: a timeout, a status, a size, a missing series. */
@@ -82,6 +86,19 @@ export interface SigningBaseline extends Pick<Signing, 'unit' | 'lastTurn' | 'ke
   readonly mustSign: boolean;
   /** It must sign, and did not miss most of its turns. */
   readonly wasSteady: boolean;
+  /** From 0 to 1. Baselines that earlier releases stored lack it. */
+  readonly missedShare?: number;
+}
+
+/** A running validator of the chain that the rollout has not changed. */
+export interface Bystander {
+  readonly name: string;
+  readonly signing: Signing;
+  /** When it last counted as signing, in epoch milliseconds. */
+  readonly signedAt: number;
+  readonly height: number | null;
+  /** How long it had been at that height at its last heartbeat. */
+  readonly stillMs: number;
 }
 
 /** One thing that a reading must show. */
@@ -95,7 +112,7 @@ export interface HealthCriterion {
 /** What the chain's other nodes report now. */
 export interface PeerHeights {
   readonly bestHeight: number;
-  /** Where the nodes at that height were, by each of the times ago in `FOLLOW_MS`; null if that is not known. */
+  /** Where the nodes at that height were, by each of the times ago in `LOOK_BACK_MS`; null if that is not known. */
   readonly earlierHeights?: Readonly<Record<number, number | null>>;
   /** The best height among those that this rollout has not changed; null when there are none. */
   readonly untouchedHeight: number | null;
@@ -150,6 +167,8 @@ export interface HealthPolicy {
   readonly isRollback: boolean;
   /** The operator calls the node a validator, so a check that cannot see its signatures says so. */
   readonly expectsSigning: boolean;
+  /** Validators reach the chain through the node. */
+  readonly isSentry?: boolean;
 }
 
 export const DEFAULT_HEALTH_POLICY: HealthPolicy = {
@@ -196,6 +215,9 @@ export interface HealthInput {
   readonly baseline?: Baseline;
   /** Null or omitted when no other node reports a height. */
   readonly peers?: PeerHeights | null;
+  readonly bystanders?: readonly Bystander[];
+  /** How long the upgrade had the node down. */
+  readonly downtimeMs?: number | null;
   /** Missing heartbeats stall no check before this time, because the control plane was unreachable. */
   readonly silenceCountsFrom?: number;
   readonly chain: ChainFacts;

@@ -23,6 +23,7 @@ import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
 import { readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
+import { fallsBehind, missesMore, silencesValidator } from './worse-than-others.ts';
 
 export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
 
@@ -38,6 +39,8 @@ export type HealthVerdict =
 const RUNTIME_CHECK_MS = 300_000;
 /** How long a synced validator's signing may stay unknown before a person is asked. */
 const SIGNATURE_MS = 300_000;
+/** How long a node is observed for a rate that stays unclear. Its watch goes on from there. */
+const UNCLEAR_MS = 240_000;
 /** How long a node that somebody has stopped is waited for. A failover takes less. */
 const STOPPED_MS = 60_000;
 
@@ -204,7 +207,8 @@ function bySigning(
   const standsStill = progress ? progress.kind === 'chain_halted' : isHalted(input.chain, input.now);
   const proof = standsStill ? null : signingProof(answered, input);
   if (proof?.kind === 'missed') return { kind: 'failed', reasons: [proof.reason] };
-  if (proof?.kind === 'pending') {
+  const worse = standsStill || policy.isRollback ? null : byComparison(answered, input);
+  if (proof?.kind === 'pending' && worse?.kind !== 'failed') {
     const isSlow = isCatchingUp(last) || baseline?.signing?.unit === 'epoch';
     const syncedAt = answered.findLast(isCatchingUp) ?? answered[0] ?? last;
     const until = isSlow ? input.commandEndedAt + policy.catchUpMs : syncedAt.receivedAt + policy.waitMs + SIGNATURE_MS;
@@ -212,11 +216,29 @@ function bySigning(
       ? { kind: 'wait', reasons: [proof.reason], until }
       : { kind: 'stalled', reasons: [proof.reason] };
   }
+  if (worse) return worse;
   const syncing = answered.slice(-policy.consecutive).some(({ syncStatus }) => syncStatus === 'syncing');
   const outcome = { isHalted: progress?.kind === 'chain_halted', note: proof?.kind === 'signed' ? proof.note : null };
   return {
     kind: 'healthy',
     reason: passReason(answered, last, input, outcome),
-    catchingUp: syncing && baseline?.synced === true,
+    catchingUp: (syncing && baseline?.synced === true) || fallsBehind(answered, input)?.isFar === true,
   };
+}
+
+/** The node works, but may be worse than before, or may have silenced a validator. Null if neither. */
+function byComparison(answered: readonly HealthReading[], input: HealthInput): HealthVerdict | null {
+  const { policy, now } = input;
+  const own = [missesMore(answered, input), fallsBehind(answered, input)].filter((one) => one !== null);
+  const certain = own.filter(({ isCertain }) => isCertain);
+  if (certain.length > 0) return { kind: 'failed', reasons: certain.map((one) => one.reason) };
+  // At a fork, a validator that was not upgraded stops for that reason.
+  const silenced = policy.kind === 'fork' ? null : silencesValidator(answered, input);
+  if (silenced) {
+    const reasons = [silenced.reason];
+    if (!silenced.isCertain) return { kind: 'wait', reasons, until: now + policy.failingMs };
+    return policy.isSentry && silenced.hasNoBlocks ? { kind: 'failed', reasons } : { kind: 'stalled', reasons };
+  }
+  const until = (answered[0]?.receivedAt ?? 0) + UNCLEAR_MS;
+  return own.length > 0 && now < until ? { kind: 'wait', reasons: own.map((one) => one.reason), until } : null;
 }

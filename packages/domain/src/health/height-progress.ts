@@ -20,7 +20,10 @@ export type HeightProgress =
 /** A node that made a few blocks and then stopped must not pass, so growth has to be this recent. */
 const RECENT_MS = 10_000;
 /** How long a node has to follow the others after a short standstill, and after a long one. */
-export const FOLLOW_MS = [STALL_TOLERANCE_MS, REDIAL_MS] as const;
+const FOLLOW_MS = [STALL_TOLERANCE_MS, REDIAL_MS] as const;
+/** A node's pace is compared with that of its chain over this time. */
+export const PACE_MS = 60_000;
+export const LOOK_BACK_MS = [...FOLLOW_MS, PACE_MS] as const;
 
 /** @param answered the readings of the current process from its first answer on, oldest first; at least one */
 export function heightProgress(answered: readonly HealthReading[], input: HealthInput): HeightProgress {

@@ -244,3 +244,34 @@ describe('a standby that has the validator key later in its check', () => {
     );
   });
 });
+
+describe('the share of missed blocks', () => {
+  const twoInFive = (from) => (turn) => (turn >= from && (turn + 1000) % 5 < 2 ? 'M' : 'S');
+  const byChance = (seed, shareAt) => {
+    const draws = fc.sample(fc.noBias(fc.nat(999)), { seed, numRuns: 1500 });
+    return (turn) => (draws[turn + 800] < 1000 * shareAt(turn) ? 'M' : 'S');
+  };
+  const results = (turnSeconds, shareAt) =>
+    Array.from({ length: 40 }, (_, seed) => {
+      const node = validator(byChance(seed, shareAt), { turnSeconds });
+      return upgrade(node, { before: node, blockSeconds: turnSeconds }).verdict.kind;
+    });
+
+  test.each([0.5, 2, 6])('fails a release that misses two blocks of %s s in five', (turnSeconds) => {
+    const checked = upgrade(validator(twoInFive(0), { turnSeconds }), { blockSeconds: turnSeconds });
+    expect(outcome(checked)).toBe('failed misses_more');
+  });
+
+  test.each([0.5, 2, 6])('passes a validator that misses one block of %s s in ten before and after', (turnSeconds) => {
+    expect(new Set(results(turnSeconds, () => 0.1))).toEqual(new Set(['healthy']));
+  });
+
+  test('is not blamed on the release if it was as high before, or has risen for unchanged validators too', () => {
+    const chronic = validator(twoInFive(-999));
+    expect(upgrade(chronic, { before: chronic }).verdict.kind).toBe('healthy');
+    const beside = (other) => ({ bystandersAt: (at) => [{ name: 'b', signedAt: 0, ...other.readingAt(at) }] });
+    const after = validator(twoInFive(0));
+    expect(upgrade(after, beside(after)).verdict.kind).toBe('healthy');
+    expect(upgrade(after, beside(chronic)).verdict.kind).toBe('failed');
+  });
+});

@@ -10,6 +10,9 @@ const SHOWN = {
   s: { syncStatus: 'stalled' },
   u: { applicationHealth: 'degraded' },
   m: { signing: { status: 'not_signing', cause: 'it missed the last 5 blocks' } },
+  l: { lagging: true },
+  h: { active: false, mainPid: null, stopped: true, applicationHealth: 'critical' },
+  c: { active: false, mainPid: null, crashed: true, applicationHealth: 'critical' },
   x: { active: false, mainPid: null, applicationHealth: 'critical' },
 };
 
@@ -40,11 +43,20 @@ test.each([
   ['..mm', 'doubtful stopped_signing'],
   ['..mmm', 'regressed stopped_signing'],
   ['..xxxxxxx', 'well'],
+  ['..lllllll', 'regressed fell_behind'],
+  ['..huuuuuuu', 'changed_by_hand'],
+  ['..uhuuuuuuu', 'regressed health_regressed'],
+  ['..h......uuuuuuu', 'regressed health_regressed'],
 ])('heartbeats %s are %s', (letters, expected) => expect(watch(letters)).toBe(expected));
 
 test('one crash is a regression, and lag that unchanged nodes share is not', () => {
   expect(watch('....', { crashed: ['noded'] })).toBe('regressed crashed_after_check');
   expect(watch('..bbbbbbb', { shared: ['lag'] })).toBe('well');
+});
+
+test('a node that does not come up after somebody has stopped it says nothing about its release', () => {
+  expect(watch('..hcc', { crashed: ['noded'] })).toBe('changed_by_hand');
+  expect(watch('..h.c', { crashed: ['noded'] })).toBe('regressed crashed_after_check');
 });
 
 const NOW = 1e12;

@@ -1,7 +1,9 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { isSigningFault } from '../signing/signing-status.ts';
+import { newRestarts } from './failed-criteria.ts';
 import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
+import { missesMore, silencesValidator } from './worse-than-others.ts';
 
 /** How long a node is watched after its health check, unless its profile says otherwise. */
 export const DEFAULT_WATCH_SECONDS = 3_600;
@@ -20,21 +22,48 @@ export interface WatchInput extends HealthInput {
   readonly passedAt: number;
   /** The node's components that have crashed since. */
   readonly crashed: readonly string[];
+  /** Its rollout has further nodes to change and has started none since, so it answers for the chain's validators. */
+  readonly isLatest?: boolean;
   /** What most nodes that the rollout has not changed show too. */
   readonly shared: readonly Trouble[];
 }
 
 export type WatchVerdict =
   | { readonly kind: 'well' }
+  /** Its trouble began when a person stopped or restarted it, so it no longer says anything about its release. */
+  | { readonly kind: 'changed_by_hand' }
   /** `doubtful` trouble has not lasted long enough to tell, and the next node waits meanwhile. */
   | { readonly kind: 'doubtful' | 'regressed'; readonly reason: Reason };
 
 /** Whether a node that passed its health check is still as good as before its upgrade. One crash is enough. */
 export function watchUpgrade(input: WatchInput): WatchVerdict {
+  const readings = input.readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
+  const verdict = bySymptoms(readings, input);
+  return verdict.kind === 'regressed' && beganByHand(readings, input) ? { kind: 'changed_by_hand' } : verdict;
+}
+
+/** Lost signing and lag take some heartbeats to show. */
+const SHOWS_WITHIN_MS = 45_000;
+
+/** Whether the node was well until it was stopped or restarted without a crash, and has not been since. */
+function beganByHand(readings: readonly HealthReading[], input: WatchInput): boolean {
+  const isWell = (one: HealthReading): boolean =>
+    hasMainProcess(one) && Object.values(FINDERS).every((find) => find(one, input) === null);
+  const touched = readings.findLastIndex((one, index) => {
+    const before = readings[index - 1];
+    if (!before || one.receivedAt <= input.passedAt || !isWell(before)) return false;
+    return one.stopped || (hasMainProcess(one) && one.mainPid !== before.mainPid && newRestarts([before, one]) === 0);
+  });
+  if (touched < 0) return false;
+  const well = readings.slice(touched).filter(isWell);
+  if (input.crashed.length > 0) return well.length === 0;
+  return (well.at(-1)?.receivedAt ?? 0) - (well[0]?.receivedAt ?? 0) < SHOWS_WITHIN_MS;
+}
+
+function bySymptoms(readings: readonly HealthReading[], input: WatchInput): WatchVerdict {
   const { crashed, now, policy, passedAt } = input;
   if (crashed.length > 0)
     return { kind: 'regressed', reason: reason('crashed_after_check', { binary: crashed.join(', ') }) };
-  const readings = input.readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
   const last = readings.at(-1);
   // A node that a person has stopped, or whose agent is silent, says nothing about the release.
   if (!last || now - last.receivedAt > policy.maxReadingAgeMs || !hasMainProcess(last)) return { kind: 'well' };
@@ -51,6 +80,11 @@ export function watchUpgrade(input: WatchInput): WatchVerdict {
     const hasLasted = found.at(-1) !== null && last.receivedAt - since >= LASTS_MS[trouble];
     return [{ kind: hasLasted ? 'regressed' : 'doubtful', reason: why }];
   });
+  const life = readings.filter(({ mainPid }) => mainPid === last.mainPid);
+  const misses = missesMore(life, input);
+  if (misses?.isCertain) verdicts.push({ kind: 'regressed', reason: misses.reason });
+  const silenced = input.isLatest && policy.kind !== 'fork' ? silencesValidator(life, input) : null;
+  if (silenced) verdicts.push({ kind: silenced.isCertain ? 'regressed' : 'doubtful', reason: silenced.reason });
   return verdicts.find(({ kind }) => kind === 'regressed') ?? verdicts[0] ?? { kind: 'well' };
 }
 
@@ -59,14 +93,14 @@ const FINDERS: Readonly<Record<Trouble, (reading: HealthReading, input: WatchInp
     baseline?.signing?.wasSteady && isSigningFault(signing?.status) && signing?.status !== baseline.signing.standing
       ? reason('stopped_signing', { cause: signing?.cause ?? `it is ${signing?.status}` })
       : null,
-  lag: ({ syncStatus, height, receivedAt, mainPid }, { baseline, readings }) => {
+  lag: ({ syncStatus, lagging, height, receivedAt, mainPid }, { baseline, readings }) => {
     if (syncStatus === 'stalled')
       return baseline?.heightGrowing ? reason('sync_stalled', { height: height ?? 'unknown' }) : null;
     // A process that has not caught up since its start has a longer timeout.
     const wasSynced = readings.some(
-      (one) => one.receivedAt < receivedAt && one.mainPid === mainPid && one.syncStatus === 'synced',
+      (one) => one.receivedAt < receivedAt && one.mainPid === mainPid && one.syncStatus === 'synced' && !one.lagging,
     );
-    return syncStatus === 'syncing' && wasSynced && baseline?.synced ? reason('fell_behind') : null;
+    return (syncStatus === 'syncing' || lagging) && wasSynced && baseline?.synced ? reason('fell_behind') : null;
   },
   health: (reading, input) => {
     const failing = WATCHED.find((name) => CRITERIA[name].fails(reading, input));

@@ -78,6 +78,18 @@ export const HEALTH_REASONS = {
     severity: 'critical',
     sentence: 'The validator signed before the upgrade and does not now: {cause}.',
   },
+  misses_more: {
+    severity: 'warning',
+    sentence: 'The validator missed {missed} {unit}s, which is more than before the upgrade.',
+  },
+  falls_behind: {
+    severity: 'warning',
+    sentence: 'The node kept up before the upgrade and is now {lag blocks} behind.',
+  },
+  validator_cut_off: {
+    severity: 'warning',
+    sentence: '{validator} signed until this upgrade and does not now: {cause}.',
+  },
   waiting_for_signature: { severity: 'info', sentence: 'Waiting for the validator to sign again: {cause}.' },
   crashed_after_check: { severity: 'warning', sentence: '{binary} has crashed.' },
   fell_behind: { severity: 'warning', sentence: 'It was synced and has fallen behind.' },

@@ -36,6 +36,8 @@ export function missedOf(marks: string): string {
 const CLEARLY = { share: 0.15, deviations: 3.5 } as const;
 /** A smaller rise that has not become clear within this many turns is left to the watch. */
 const ENOUGH_TURNS = 60;
+/** Among fewer turns, even one outage may be the first of many. */
+const FEW_TURNS = 15;
 
 /**
  * Whether a validator misses more turns than `usualShare` explains.
@@ -48,6 +50,7 @@ export function compareMisses(marks: string, usualShare: number): 'no_worse' | '
   const variance = turns * Math.max(usualShare, 0.1) * (1 - usualShare) * (1 + turns / TURNS_KEPT);
   const limit = Math.max(CLEARLY.share * turns, CLEARLY.deviations * Math.sqrt(variance));
   if (outages >= OUTAGES && excess >= limit) return 'worse';
+  if (turns < FEW_TURNS && marks.includes(MARKS.missed)) return 'unclear';
   return outages > 0 && excess > 0.1 * turns && turns < ENOUGH_TURNS ? 'unclear' : 'no_worse';
 }
 

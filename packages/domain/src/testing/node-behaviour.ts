@@ -1,12 +1,13 @@
 import { baselineOf } from '../health/baseline.ts';
 import {
+  type Bystander,
   DEFAULT_HEALTH_POLICY,
   type HealthPolicy,
   type HealthReading,
   type PeerHeights,
 } from '../health/health-input.ts';
 import { evaluateHealth, type HealthVerdict } from '../health/health-verdict.ts';
-import { FOLLOW_MS } from '../health/height-progress.ts';
+import { LOOK_BACK_MS } from '../health/height-progress.ts';
 import { aChain } from './snapshot-builder.ts';
 
 /** For tests: how a release behaves. Times are seconds since it was started. */
@@ -47,6 +48,8 @@ export interface Scenario {
   /** The default is one minute. Null if the profile has none. */
   readonly maxBlockSeconds?: number | null;
   readonly policy?: Partial<HealthPolicy>;
+  /** The validators that the rollout has not changed. It gets the time, and the start in epoch milliseconds. */
+  readonly bystandersAt?: (at: number, start: number) => Bystander[];
 }
 
 /** The check's result, or its state when time ran out, and when it stalled. Times are seconds since the start. */
@@ -98,7 +101,7 @@ function peersAt(scenario: Scenario, at: number, own: number): PeerHeights {
   let grewAt = at;
   while (chainHeight(scenario, grewAt - 1) === height) grewAt -= 1;
   if (scenario.others !== undefined) return { bestHeight: own, untouchedHeight: null, untouchedGrewAt: null };
-  const earlierHeights = Object.fromEntries(FOLLOW_MS.map((ms) => [ms, chainHeight(scenario, at - ms / 1000)]));
+  const earlierHeights = Object.fromEntries(LOOK_BACK_MS.map((ms) => [ms, chainHeight(scenario, at - ms / 1000)]));
   return { bestHeight: height, earlierHeights, untouchedHeight: height, untouchedGrewAt: START + grewAt * 1000 };
 }
 
@@ -120,10 +123,26 @@ export function check(scenario: Scenario, seconds = 900): Checked {
     if (at < cutAt || at >= backAt)
       readings.push({ ...readingOf(scenario, after, at, at), sessionId: session.sessionId });
     const peers = peersAt(scenario, at, readings.findLast(({ height }) => height !== null)?.height ?? 0);
-    const chain = aChain({ bestHeight: peers.bestHeight, heightGrewAt: peers.untouchedGrewAt, maxBlockIntervalMs });
+    const chain = aChain({
+      bestHeight: peers.bestHeight,
+      heightGrewAt: peers.untouchedGrewAt,
+      maxBlockIntervalMs,
+      blockIntervalMs: (scenario.blockSeconds ?? 2) * 1000,
+    });
     const fixed = { commandEndedAt: START, ...session, expectedSha256: NEW, nodeState: 'maintenance' } as const;
     const now = START + at * 1000;
-    const verdict = evaluateHealth({ ...fixed, now, restartsAtStart: 0, readings, baseline, peers, chain, policy });
+    const bystanders = scenario.bystandersAt?.(at, START) ?? [];
+    const verdict = evaluateHealth({
+      ...fixed,
+      bystanders,
+      now,
+      restartsAtStart: 0,
+      readings,
+      baseline,
+      peers,
+      chain,
+      policy,
+    });
     if (verdict.kind === 'stalled') stalledAt ??= at;
     if (verdict.kind === 'healthy' || verdict.kind === 'failed' || at >= seconds) return { verdict, at, stalledAt };
   }

@@ -5,6 +5,7 @@ import '../../gateway/messages/gateway-metrics.ts';
 import { countRequests } from '../../api/operations-routes.ts';
 import '../../notifications/notification-metrics.ts';
 import '../../retention/prune.ts';
+import { conditionInstruments } from '../../health/condition-metrics.ts';
 import { rolloutInstruments } from '../../rollouts/monitoring/rollout-metrics.ts';
 import { queueInstruments } from '../../telemetry/queue-metrics.ts';
 import '../../telemetry/reconciler-metrics.ts';
@@ -16,6 +17,7 @@ export function allMetrics(): Registry {
   if (metrics.getSingleMetric('hoodcloud_rollout_total')) return metrics;
   rolloutInstruments(metrics);
   queueInstruments(metrics);
+  conditionInstruments(metrics);
   calendarInstruments(metrics);
   countRequests(fastify(), metrics);
   return metrics;

@@ -1,0 +1,57 @@
+import { describe, expect, test } from 'vitest';
+import { check } from '../testing/node-behaviour.ts';
+
+const outcome = ({ verdict }) => [verdict.kind, ...(verdict.reasons ?? []).map(({ code }) => code)].join(' ');
+
+describe('a node that calls itself synced', () => {
+  const behindBy = (secondsAt, blockSeconds = 1, more = {}) => {
+    const readingAt = (at) => ({ height: 1_000 + Math.floor((at - secondsAt(at)) / blockSeconds) });
+    return check({ after: { readingAt }, blockSeconds, ...more });
+  };
+
+  test.each([0.5, 1, 6])('fails if it falls ever further behind blocks of %s s', (blockSeconds) => {
+    expect(outcome(behindBy((at) => at / 2, blockSeconds))).toBe('failed falls_behind');
+  });
+
+  test.each([
+    ['is a few seconds late', () => 4, false],
+    ['closes in', (at) => Math.max(0, 50 - at / 2), false],
+    ['is slow while its caches are cold', (at) => Math.max(0, Math.min(at / 2, 60 - at)), false],
+    ['stays far behind', () => 40, true],
+  ])('passes if it %s', (_, secondsAt, catchingUp) => {
+    expect(behindBy(secondsAt).verdict).toMatchObject({ kind: 'healthy', catchingUp });
+  });
+
+  test('is not failed for a lag that it had before, nor undone at a fork', () => {
+    expect(outcome(behindBy((at) => at / 2, 1, { before: { reading: { lagging: true } } }))).toBe('healthy');
+    expect(behindBy((at) => at / 2, 1, { policy: { kind: 'fork' } }).stalledAt).not.toBeNull();
+  });
+});
+
+describe('an unchanged validator that gets no blocks', () => {
+  const cutOff = (from, to, policy = { isSentry: true }) =>
+    check({
+      after: {},
+      policy,
+      bystandersAt: (at, start) => {
+        const last = at < to ? Math.min(at, from) : at;
+        const signing = { unit: 'block', turns: '', status: at - last > 15 ? 'not_signing' : 'signing', keys: null };
+        const [height, signedAt] = [1_000 + Math.floor(last / 2), start + Math.min(at, last + 15) * 1000];
+        return [{ name: 'val-1', height, signedAt, stillMs: (at - last) * 1000, signing }];
+      },
+    });
+
+  test.each([-3, 50])('from second %s on fails the sentry', (from) => {
+    expect(outcome(cutOff(from, Infinity))).toBe('failed validator_cut_off');
+  });
+
+  test('only pauses the rollout of another node, which may have nothing to do with it', () => {
+    expect(outcome(cutOff(-3, Infinity, {}))).toBe('stalled validator_cut_off');
+  });
+
+  test('fails nothing if it returns, was cut off long before, or the sentry is being rolled back', () => {
+    expect(outcome(cutOff(40, 70))).toBe('healthy');
+    expect(outcome(cutOff(-300, Infinity))).toBe('healthy');
+    expect(outcome(cutOff(-3, Infinity, { isSentry: true, isRollback: true }))).toBe('healthy');
+  });
+});

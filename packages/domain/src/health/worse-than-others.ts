@@ -1,0 +1,118 @@
+import { type Reason, reason } from '../reasons/reasons.ts';
+import { compareMisses, missedOf, missedShare } from '../signing/miss-rate.ts';
+import { hasLostKeys } from '../signing/signing-status.ts';
+import { type Turns, turnsFrom } from '../signing/turns.ts';
+import { medianOf } from './agreement.ts';
+import { REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
+import type { Bystander, HealthInput, HealthReading } from './health-input.ts';
+import { PACE_MS } from './height-progress.ts';
+import { isLagging, MAX_LAG_MS } from './lag.ts';
+import { isCatchingUp } from './signing-proof.ts';
+
+// These rules compare a node that works with the time before its upgrade, and with nodes that were not upgraded. Each
+// takes the readings of the current process from its first answer on, oldest first.
+
+export interface Suspicion {
+  readonly reason: Reason;
+  /** False while more time may show that it is nothing. */
+  readonly isCertain: boolean;
+}
+
+/** Whether a validator misses a greater share of its turns. What it missed before it was at the head does not count. */
+export function missesMore(answered: readonly HealthReading[], input: HealthInput): Suspicion | null {
+  const before = input.baseline?.signing;
+  const now = answered.at(-1)?.signing;
+  const atHead = answered.find((one) => one.signing?.status === 'signing' && !isCatchingUp(one))?.signing?.currentTurn;
+  if (!before?.mustSign || before.missedShare === undefined || !now?.turns || atHead == null) return null;
+  const marks = turnsFrom(now, atHead + 1).replace(/^M+/, '');
+  const riseOf = ({ turns }: Turns): number =>
+    missedShare(turns.slice(-marks.length)) - missedShare(turns.slice(0, -marks.length));
+  const rise = medianOf((input.bystanders ?? []).map(({ signing }) => riseOf(signing))) ?? 0;
+  const verdict = compareMisses(marks, Math.min(1, before.missedShare + Math.max(0, rise)));
+  // Epochs are too long to wait for more of them.
+  if (verdict === 'no_worse' || (verdict === 'unclear' && now.unit !== 'block')) return null;
+  return { reason: reason('misses_more', { missed: missedOf(marks), unit: now.unit }), isCertain: verdict === 'worse' };
+}
+
+/** A lag is worth waiting for from here on. */
+const NOTABLE_LAG = { blocks: 2, ms: 6_000 } as const;
+
+/** Whether a node that calls itself synced is behind the others. That is certain once the gap is wide and still widens. */
+export function fallsBehind(
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): (Suspicion & { readonly isFar: boolean }) | null {
+  const { peers, baseline, chain, now } = input;
+  const last = answered.at(-1);
+  const intervalMs = chain.blockIntervalMs ?? baseline?.blockIntervalMs;
+  if (!peers || !intervalMs || !baseline?.synced || (last?.syncStatus !== 'synced' && !last?.lagging)) return null;
+  const lagAgo = (ms: number): number | null => {
+    const then = answered.findLast(({ receivedAt }) => receivedAt <= now - ms);
+    const [height, best] = [then?.nodeHeight ?? then?.height, ms === 0 ? peers.bestHeight : peers.earlierHeights?.[ms]];
+    // The chain has gone on since that heartbeat.
+    return then && height && best ? Math.round(best - height - (now - ms - then.receivedAt) / intervalMs) : null;
+  };
+  const lag = lagAgo(0) ?? 0;
+  // No upgrade explains more, so the other node is wrong or on another network.
+  const isPlausible = lag * intervalMs < now - stoppedAt(input) + 10 * PACE_MS;
+  if (lag <= NOTABLE_LAG.blocks || lag * intervalMs < NOTABLE_LAG.ms || !isPlausible) return null;
+  const lostMs = (ms: number): number => (lag - (lagAgo(ms) ?? lag)) * intervalMs;
+  const isFar = isLagging(lag, intervalMs);
+  const isWidening = lostMs(PACE_MS) >= MAX_LAG_MS / 2 && lostMs(STALL_TOLERANCE_MS) >= MAX_LAG_MS / 4;
+  return {
+    reason: reason('falls_behind', { lag }),
+    isFar,
+    isCertain: isFar && isWidening && isSteady(answered, input),
+  };
+}
+
+/** A node that stood still while it looked for peers has lost ground too, but not because it is slow. */
+function isSteady(answered: readonly HealthReading[], { now }: HealthInput): boolean {
+  const earlier = answered.filter(({ receivedAt }) => receivedAt >= now - PACE_MS && receivedAt <= now - PACE_MS / 2);
+  const hadTrouble = answered.some((one) => one.receivedAt >= now - PACE_MS && one.applicationHealth === 'degraded');
+  return !hadTrouble && (earlier.at(-1)?.height ?? 0) > (earlier[0]?.height ?? 0);
+}
+
+function stoppedAt({ commandEndedAt, downtimeMs }: HealthInput): number {
+  return commandEndedAt - (downtimeMs ?? 0);
+}
+
+/** How long a validator may need to find a peer that was away briefly. After `BRIEF_MS` it dials with a back-off. */
+const RECONNECT_MS = 40_000;
+const BRIEF_MS = 90_000;
+/** More than one heartbeat without a block. */
+const STILL_MS = 8_000;
+
+/**
+ * Whether an unchanged validator, which signed until the node was stopped, has stopped since.
+ * @returns `hasNoBlocks` if it is cut off from a chain that the node follows
+ */
+export function silencesValidator(
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): (Suspicion & { readonly hasNoBlocks: boolean }) | null {
+  const last = answered.at(-1);
+  const hasNoBlocks = ({ height, stillMs, signing }: Bystander): boolean =>
+    signing.unit === 'block' &&
+    stillMs >= STILL_MS &&
+    (height ?? Infinity) + 2 < (last?.nodeHeight ?? last?.height ?? 0);
+  const silenced = (input.bystanders ?? [])
+    .filter(({ signedAt, signing }) => signedAt >= stoppedAt(input) - STALL_TOLERANCE_MS && !hasLostKeys(signing))
+    .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one));
+  const victim = silenced.find(hasNoBlocks) ?? silenced[0];
+  if (!last || !victim || isCatchingUp(last)) return null;
+  const servesSince = (answered.findLast(isCatchingUp) ?? answered[0] ?? last).receivedAt;
+  const patience = servesSince - stoppedAt(input) > BRIEF_MS || input.reconnectedAt ? REDIAL_MS : RECONNECT_MS;
+  const silentSince = Math.max(
+    hasNoBlocks(victim) ? input.now - victim.stillMs : victim.signedAt,
+    input.silenceCountsFrom ?? 0,
+  );
+  return {
+    reason: reason('validator_cut_off', {
+      validator: victim.name,
+      cause: victim.signing.cause ?? 'it gets no new blocks',
+    }),
+    hasNoBlocks: hasNoBlocks(victim),
+    isCertain: input.now - silentSince >= RECONNECT_MS && input.now - servesSince >= patience,
+  };
+}
