@@ -83,17 +83,17 @@ export class BeaconApi {
     });
   }
 
-  /** Those of the validators whose attestation the chain has included. It is known once the next epoch has ended. */
-  rewarded(epoch: number, indices: readonly string[]): Promise<string[]> {
+  /** By index, whether the chain has included the validator's attestation. It is known once the next epoch has ended. */
+  async inclusions(epoch: number, indices: readonly string[]): Promise<Map<string, boolean>> {
     // While the chain does not finalize, a correct vote earns 0. A miss is always negative.
-    const read = (response: ProbeResponse): string[] =>
-      listIn(response, 'data.total_rewards')
-        .filter((one) => numberAt(one, 'source') >= 0 || numberAt(one, 'target') >= 0)
-        .map((one) => String(numberAt(one, 'validator_index')));
+    const read = (response: ProbeResponse): [string, boolean][] =>
+      listIn(response, 'data.total_rewards').map((one) => [
+        String(numberAt(one, 'validator_index')),
+        numberAt(one, 'source') >= 0 || numberAt(one, 'target') >= 0,
+      ]);
+    const route = `/eth/v1/beacon/rewards/attestations/${epoch}`;
     // The beacon node replays the epoch for each request, so there are few of them.
-    return inBatches(indices, 10 * IDS_PER_BODY, (batch) =>
-      this.ask(`/eth/v1/beacon/rewards/attestations/${epoch}`, undefined, read, batch),
-    );
+    return new Map(await inBatches(indices, 10 * IDS_PER_BODY, (batch) => this.ask(route, undefined, read, batch)));
   }
 
   async ask<Value>(

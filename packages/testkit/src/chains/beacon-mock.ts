@@ -32,6 +32,8 @@ export class BeaconMock {
   proposerApiVersion = 'v1';
   /** Whether a validator attests in an epoch. Its slot there is its index modulo 32. */
   attests: (index: number, epoch: number) => boolean = () => true;
+  /** Whether an attestation that was made reaches a block. Liveness shows it either way. */
+  isIncluded: (index: number, epoch: number) => boolean = () => true;
   /** Liveness knows nothing from before this slot. */
   startedInSlot = 0;
   /** The validators that have not been active from genesis on, by index. */
@@ -151,7 +153,8 @@ export class BeaconMock {
     if (this.slot <= (epoch + 2) * SLOTS_PER_EPOCH) return problem(404, 'Epoch not known');
     if (!areIndices(body)) return problem(400, 'Invalid index');
     const total_rewards = body.map((validator_index) => {
-      const amount = String(this.attests(Number(validator_index), epoch) ? this.reward : -2_000);
+      const index = Number(validator_index);
+      const amount = String(this.attests(index, epoch) && this.isIncluded(index, epoch) ? this.reward : -2_000);
       return { validator_index, head: '0', source: amount, target: amount, inactivity: '0' };
     });
     return [200, { execution_optimistic: false, finalized: false, data: { ideal_rewards: [], total_rewards } }];

@@ -1,5 +1,15 @@
-import { type BeaconValidator, dueIn, epochMark, standingIn } from '@hoodcloud/domain/signing/attestations';
+import {
+  type BeaconValidator,
+  dueIn,
+  type EpochAttendance,
+  epochMark,
+  isChainWideDrop,
+  sampleBeside,
+  standingIn,
+  type UsualMisses,
+} from '@hoodcloud/domain/signing/attestations';
 import { MOST_KEYS_TO_WAIT } from '@hoodcloud/domain/signing/sync-committee';
+import { isSigned, MARKS } from '@hoodcloud/domain/signing/turns';
 import { type BeaconApi, BeaconFailure, type ChainClock } from '../../probes/beacon-api.ts';
 import { BeaconDuties } from '../../probes/beacon-duties.ts';
 import type { SigningReading, TurnLog } from '../signing-reader.ts';
@@ -9,12 +19,15 @@ const REWARDS_AFTER_EPOCHS = 2;
 /** They are costly for the beacon node, so a request that failed is repeated only this often. */
 const REWARD_TRIES_PER_EPOCH = 4;
 const COMMITTEE_TIMEOUT_MS = 5_000;
+/** This many good epochs say what is usual. Bad ones never replace them, however long they go on. */
+const USUAL_EPOCHS = 32;
 
-interface Epoch {
-  readonly due: readonly string[];
-  /** Only ever shrinks, because a beacon node forgets at a restart what it has seen. */
+interface Epoch extends EpochAttendance {
+  /** Liveness only ever shrinks it, because a beacon node forgets at a restart what it has seen. */
   readonly unseen: Set<string>;
   isComplete: boolean;
+  othersMissed: number | null;
+  wasMarked?: boolean;
 }
 
 /** The validators that are followed. */
@@ -25,13 +38,14 @@ export interface Followed {
 }
 
 /**
- * Follows attestations. Liveness answers at once but is one beacon node's view, so the chain's rewards have the last
- * word on every validator that it did not show.
+ * Follows attestations. Liveness answers at once but is one beacon node's view, which may count an attestation that it
+ * never published. So the chain's rewards have the last word.
  */
 export class AttestationWatch {
   readonly #api: BeaconApi;
   readonly #now: () => number;
   readonly #epochs = new Map<number, Epoch>();
+  readonly #usual = new Map<number, UsualMisses>();
   /** Since when the beacon node has been synced at every reading. */
   #contact: { readonly since: number; readonly clock: ChainClock } | null = null;
   #listed: { readonly digest: string; readonly epoch: number; readonly all: BeaconValidator[] } | null = null;
@@ -39,6 +53,8 @@ export class AttestationWatch {
   #committee: { readonly of: readonly BeaconValidator[]; readonly endsAt: number | null } | null = null;
   #rewardsDueAt = 0;
   #hasRewards = false;
+  /** The rewards have contradicted it. Its marks would follow every missed epoch, and hide that they are in a row. */
+  #distrustsLiveness = false;
 
   constructor(api: BeaconApi, now: () => number) {
     this.#api = api;
@@ -69,20 +85,23 @@ export class AttestationWatch {
     const current = Math.floor(position);
     const validators = await this.#validators(followed, current);
     const oldest = current - REWARDS_AFTER_EPOCHS;
-    for (const number of this.#epochs.keys()) if (number < oldest) this.#epochs.delete(number);
+    // The mark of the epoch before may still depend on these rewards.
+    for (const number of this.#epochs.keys()) if (number < oldest - 1) this.#epochs.delete(number);
 
     const errors: string[] = [];
     for (let number = Math.max(0, oldest); number <= current; number++) {
       const epoch = this.#epoch(number, validators);
       if (number === oldest) await this.#readRewards(number, epoch, clock);
-      else {
+      else if (this.#distrustsLiveness && this.#hasRewards) {
+        for (const index of epoch.due) epoch.unseen.add(index);
+        epoch.isComplete = false;
+      } else {
         // Some beacon nodes show an attestation only once it is in a block, which may be in the next epoch.
         const isComplete = epochAt(since) < number && position >= number + 1.5;
         await this.#readLiveness(number, epoch, isComplete).catch((error: unknown) => errors.push(messageOf(error)));
       }
-      const mark = epochMark(epoch.due.length, epoch.due.length - epoch.unseen.size, epoch.isComplete);
-      if (mark !== null) turns.record(number, mark);
     }
+    for (const [number, epoch] of this.#epochs) this.#mark(number, epoch, turns);
     // A beacon node whose head is still in the previous epoch may refuse the current one.
     const [error] = errors.length > 1 && !this.#hasRewards ? errors : [];
     const committeeMs = ((await this.#committeeEnd(validators, current, clock)) ?? 0) - this.#now();
@@ -93,6 +112,21 @@ export class AttestationWatch {
       ...(committeeMs > 0 && { syncCommitteeSeconds: Math.ceil(committeeMs / 1000) }),
       ...(error && { error }),
     };
+  }
+
+  #mark(number: number, epoch: Epoch, turns: TurnLog): void {
+    const before = this.#usualBefore(number);
+    const mark = epochMark(epoch, before, this.#epochs.get(number + 1));
+    epoch.wasMarked ||= mark !== null;
+    if (epoch.wasMarked) turns.record(number, mark ?? MARKS.unread);
+    if (epoch.isComplete && isSigned(mark ?? '') && !isChainWideDrop(epoch, before)) {
+      this.#usual.set(number, { own: epoch.unseen.size / epoch.due.length, others: epoch.othersMissed });
+    } else this.#usual.delete(number);
+    if (this.#usual.size > USUAL_EPOCHS) this.#usual.delete(Math.min(...this.#usual.keys()));
+  }
+
+  #usualBefore(epoch: number): UsualMisses[] {
+    return [...this.#usual].flatMap(([number, misses]) => (number < epoch ? misses : []));
   }
 
   /** Asked once for each listing of the validators. If the beacon node does not say, its last answer stands. */
@@ -120,6 +154,7 @@ export class AttestationWatch {
       // The epochs of another chain have other numbers.
       turns.clear();
       this.#epochs.clear();
+      this.#usual.clear();
     }
     this.#genesisMs = clock.genesisMs;
     this.#listed = null;
@@ -139,7 +174,7 @@ export class AttestationWatch {
     const known = this.#epochs.get(number);
     if (known !== undefined) return known;
     const due = dueIn(number, validators);
-    const epoch = { due, unseen: new Set(due), isComplete: false };
+    const epoch = { due, unseen: new Set(due), isComplete: false, othersMissed: null };
     this.#epochs.set(number, epoch);
     return epoch;
   }
@@ -150,11 +185,15 @@ export class AttestationWatch {
   }
 
   async #readRewards(number: number, epoch: Epoch, { genesisMs, epochMs }: ChainClock): Promise<void> {
-    if (epoch.unseen.size === 0 || this.#now() < this.#rewardsDueAt) return;
+    if (epoch.due.length === 0 || this.#now() < this.#rewardsDueAt) return;
     this.#rewardsDueAt = this.#now() + epochMs / REWARD_TRIES_PER_EPOCH;
     try {
-      for (const index of await this.#api.rewarded(number, [...epoch.unseen])) epoch.unseen.delete(index);
-      epoch.isComplete = true;
+      const others = dueIn(number, await this.#api.validators(sampleBeside(epoch.due)));
+      const included = await this.#api.inclusions(number, [...epoch.due, ...others]);
+      const own = new Set(epoch.due);
+      const ofOthers = [...included].filter(([index]) => !own.has(index));
+      if (ofOthers.length > 0) epoch.othersMissed = ofOthers.filter(([, was]) => !was).length / ofOthers.length;
+      this.#correct(epoch, included, this.#usualBefore(number));
       this.#hasRewards = true;
       this.#rewardsDueAt = genesisMs + (number + REWARDS_AFTER_EPOCHS + 1) * epochMs;
     } catch (error) {
@@ -162,6 +201,17 @@ export class AttestationWatch {
       // The first try of an epoch may come before its first block.
       this.#hasRewards &&= this.#now() < genesisMs + (number + REWARDS_AFTER_EPOCHS + 0.5) * epochMs;
     }
+  }
+
+  #correct(epoch: Epoch, included: ReadonlyMap<string, boolean>, before: readonly UsualMisses[]): void {
+    // A chain in trouble loses attestations that were published properly.
+    const lost = isChainWideDrop(epoch, before)
+      ? []
+      : epoch.due.filter((index) => included.get(index) === false && !epoch.unseen.has(index));
+    for (const index of epoch.due) if (included.get(index)) epoch.unseen.delete(index);
+    for (const index of lost) epoch.unseen.add(index);
+    epoch.isComplete = true;
+    this.#distrustsLiveness = (this.#distrustsLiveness || lost.length > 0) && !isSigned(epochMark(epoch, before) ?? '');
   }
 }
 

@@ -1,7 +1,7 @@
 import { turnsFrom } from '@hoodcloud/domain/signing/turns';
 import { BeaconMock, GENESIS_ROOT, validatorKey } from '@hoodcloud/testkit/chains/beacon-mock';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ProbeConfig } from '../../probes/component-probes.ts';
 import { presetSource } from '../../testing/preset-source.ts';
 import { type SigningReader, type SigningReading, TurnLog } from '../signing-reader.ts';
@@ -49,7 +49,7 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-it('reports an epoch as signed while it lasts, once half of the keys are live', async () => {
+it('reports an epoch as signed while it lasts, once half of the keys are live and nothing is known of earlier ones', async () => {
   expect(await runTo(10.25)).toEqual({
     network: GENESIS_ROOT,
     keys: { identity: expect.stringMatching(/^[\da-f]{16}$/), count: 4 },
@@ -78,7 +78,7 @@ it.each([
   await runTo(10);
   now = beacon.startOf(10 * 32 + 28);
   [beacon.startedInSlot, running] = [beacon.slot, { pid: 2 }];
-  await runTo(12.5);
+  await runTo(12.8);
   expect(marks()).toBe(expected);
 });
 
@@ -152,8 +152,9 @@ it.each([
 ])('looks up %d keys once an epoch, in batches', async (count, lacking, requests) => {
   [loaded, refused, now] = [[...Array(count).keys()], [lacking, 405], beacon.startOf(10.5 * 32)];
   expect(await runTo(10.75)).toMatchObject({ keys: { count } });
-  expect(marks()).toBe('S');
   expect(server.requests.filter(({ url }) => url.includes('/validators'))).toHaveLength(requests);
+  await runTo(11);
+  expect(marks()).toBe('S');
 });
 
 it('follows the validators of agent.yaml without a keymanager endpoint, and claims no keys', async () => {
@@ -186,4 +187,66 @@ it.each([
   arrange();
   const reading = await runTo(10);
   expect([reading?.currentTurn, reading?.syncCommitteeSeconds]).toEqual([10, undefined]);
+});
+
+describe('with 20 keys whose release changes as epoch 12 begins', () => {
+  const OWN = Array.from({ length: 20 }, (_, index) => 1_000 + index);
+  const allBut =
+    (count: number, until = 99) =>
+    (index: number, epoch: number) =>
+      epoch < 12 || epoch >= until || !OWN.slice(0, count).includes(index);
+  beforeEach(() => {
+    [loaded, refused] = [OWN, [/^$/, 404]];
+  });
+
+  it.each([
+    [10, /^$/],
+    [3, /^$/],
+    [10, /rewards/],
+    [10, /liveness/],
+  ])('no epoch ever counts as signed once %d fall silent, with %s refused', async (count, lacking) => {
+    [beacon.attests, refused] = [allBut(count), [lacking, 404]];
+    for (let epoch = 12; epoch <= 16.5; epoch += 0.125) {
+      await runTo(epoch);
+      expect(turnsFrom(turns, 12)).toMatch(/^M*$/);
+    }
+    expect(marks()).toMatch(/^SSMM/);
+  });
+
+  it.each([20, 8])('rewards overrule the liveness of %d keys, until those are included again', async (count) => {
+    beacon.isIncluded = allBut(count, 16);
+    await runTo(16.9);
+    expect(marks()).toMatch(/^SSMM[M?]*$/);
+    await runTo(18.8);
+    expect(turnsFrom(turns, 16)).toBe('SSS');
+  });
+
+  it('goes back to liveness if the rewards that overruled it can no longer be read', async () => {
+    beacon.isIncluded = allBut(20, 13);
+    await runTo(14.5);
+    refused = [/rewards/, 500];
+    await runTo(16.8);
+    expect(turnsFrom(turns, 15)).toBe('SS');
+  });
+
+  it('sees silent keys on a chain of which a third is always offline', async () => {
+    beacon.attests = (index, epoch) => (OWN.includes(index) ? allBut(5)(index, epoch) : index % 3 > 0);
+    await runTo(15.5);
+    expect(marks()).toBe('SSMM');
+  });
+
+  it.each<[string, Partial<BeaconMock>]>([
+    ['five keys were always offline', { attests: (index) => !OWN.slice(0, 5).includes(index) }],
+    ['half of them miss one epoch', { attests: allBut(10, 13) }],
+    ['two fifths of the whole chain fall silent', { attests: (index, epoch) => epoch < 12 || index % 5 > 1 }],
+    ['three fifths of it do', { attests: (index, epoch) => epoch < 12 || index % 5 > 2 }],
+    ['the chain includes no attestations', { isIncluded: (_, epoch) => epoch < 12 }],
+  ])('they keep signing if %s', async (_, chain) => {
+    Object.assign(beacon, chain);
+    for (let epoch = 12; epoch <= 17.25; epoch += 0.25) {
+      await runTo(epoch);
+      expect(marks()).not.toContain('MM');
+    }
+    expect(marks()).toMatch(/^[SF]{6,}$/);
+  });
 });
