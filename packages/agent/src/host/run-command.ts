@@ -1,4 +1,5 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { withoutUsage } from '@hoodcloud/domain/text/usage-text';
 import { schedulerTimes, sendSignal } from './process-table.ts';
 import { trackStep } from './work-progress.ts';
 
@@ -85,16 +86,11 @@ export function runCommand(call: CommandCall, signal: AbortSignal): Promise<Comm
   return trackStep([program, ...args].join(' '), ended, () => schedulerTimes(child.pid).ranMs + waitedMs());
 }
 
-/** The last line of the output in parentheses, which usually names the error; '' if there is none. */
+/** The last line of the output but for a usage text, in parentheses, which usually names the error; '' if there is none. */
 export function lastWords(output: string): string {
-  const line =
-    output
-      .trim()
-      .split('\n')
-      .at(-1)
-      ?.replace(/^setpriv: failed to execute /, '')
-      .trim() ?? '';
-  return line === '' ? '' : ` (${line.slice(0, 500)})`;
+  const line = withoutUsage(output.split('\n')).findLast((one) => one.trim() !== '');
+  const words = line?.trim().replace(/^setpriv: failed to execute /, '');
+  return words ? ` (${words.slice(0, 500)})` : '';
 }
 
 function endGroup({ pid }: ChildProcess): void {

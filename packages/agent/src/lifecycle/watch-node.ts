@@ -2,11 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentError } from '../errors/agent-error.ts';
 import { ageMs } from '../host/process-table.ts';
 import type { RuntimeAdapter, RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
-import { errorLine } from '../runtime/service/error-line.ts';
+import { EXIT_LOG_LINES, errorLine, startFailed as failedStart } from '../runtime/service/error-line.ts';
 
 const POLL_MS = 200;
-/** Enough for a Go stack trace. */
-const LOG_LINES = 200;
 
 /** Times in milliseconds. */
 export interface StartBudgets {
@@ -98,12 +96,10 @@ function timeoutCause({ crashed, runningChecksum }: RuntimeStatus, { startMs, st
 
 export async function startFailed({ runtime }: Pick<Start, 'runtime'>, cause: string): Promise<AgentError> {
   // An unreadable log must not hide the cause.
-  const lines = await runtime.logTail(LOG_LINES).catch(() => []);
+  const lines = await runtime.logTail(EXIT_LOG_LINES).catch(() => []);
   // systemd's own lines name the unit and come last, but say only that it failed.
   const own = lines.filter((line) => runtime.runtimeType !== 'systemd' || !line.includes(runtime.serviceName()));
-  const line = errorLine(own);
-  const said = line === undefined ? '' : `; its log says: ${line}`;
-  return new AgentError('start_failed', `${runtime.serviceName()} did not stay up: ${cause}${said}`);
+  return failedStart(runtime.serviceName(), cause, errorLine(own));
 }
 
 function wrongArtifact({ runtime }: Start, { runningChecksum }: RuntimeStatus, wanted: string): AgentError {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { V1Pod } from '@kubernetes/client-node';
 import { describeError } from '../../errors/agent-error.ts';
 import { RuntimeError, RuntimeOutage, type RuntimeStatus, type StartOptions } from '../contract/runtime-adapter.ts';
-import { errorLine } from '../service/error-line.ts';
+import { EXIT_LOG_LINES, errorLine, startFailed } from '../service/error-line.ts';
 import type { PodParts } from './pod-parts.ts';
 import {
   containerOf,
@@ -25,7 +25,6 @@ const RETRY_MS = 1_000;
 const AFTER_OUTAGE_MS = 60_000;
 /** The kubelet looks for exits once a second, and reports them later still. */
 const REPORT_LAG_MS = 3_000;
-const LOG_LINES = 200;
 
 /**
  * Stops and starts one container. Kubernetes has no stopped pod, so either an evicted pod keeps its name by a
@@ -206,10 +205,8 @@ export class PodService {
   }
 
   async #startFailed(cause: string): Promise<RuntimeError> {
-    const lines = await this.logTail(LOG_LINES).catch((error: unknown) => [describeError(error).message]);
-    const line = errorLine(lines);
-    const said = line === undefined ? '' : `; its log says: ${line}`;
-    return new RuntimeError('start_failed', `${this.#parts.place.pod} did not stay up: ${cause}${said}`);
+    const lines = await this.logTail(EXIT_LOG_LINES).catch((error: unknown) => [describeError(error).message]);
+    return startFailed(this.#parts.place.pod, cause, errorLine(lines));
   }
 }
 

@@ -20,7 +20,7 @@ import {
 import { FileAdapter } from '../files/file-adapter.ts';
 import type { ReleaseSettings } from '../kinds/release-kind.ts';
 import { instancesOutside, requireNoInstanceOutside } from '../service/data-dir-fence.ts';
-import { errorLine, startFailed } from '../service/error-line.ts';
+import { EXIT_LOG_LINES, errorLine, startFailed } from '../service/error-line.ts';
 import { NodeProcessTracker } from '../service/node-process.ts';
 import { systemUser } from '../service/service-identity.ts';
 import { ProcessHooks } from './process-hooks.ts';
@@ -32,8 +32,6 @@ import { supervisorCommand } from './supervisor-command.ts';
 const SHARE_OF_WAIT = 0.01;
 const LEAST_POLL_MS = 1;
 const MOST_POLL_MS = 50;
-/** A Go panic is followed by a long stack trace. */
-const LOG_LINES = 200;
 /** How long a new supervisor may take to write its state. */
 const SUPERVISOR_START_MS = 20_000;
 
@@ -259,7 +257,7 @@ export class ProcessAdapter extends FileAdapter implements RuntimeAdapter {
         throw startFailed(
           this.serviceName(),
           `it exited with ${state.lastExit}`,
-          errorLine(await this.logTail(LOG_LINES)),
+          errorLine(await this.logTail(EXIT_LOG_LINES)),
         );
       if (state.child === null || state.phase !== 'running' || !(await isAlive(state.child))) return false;
       return (await ageMs(state.child)) >= stableMs;

@@ -5,7 +5,7 @@ import { nullOn } from '../../errors/agent-error.ts';
 import { replaceFile } from '../../host/atomic-file.ts';
 import { readTextIfThere } from '../../host/read-if-there.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
-import { errorLine } from '../service/error-line.ts';
+import { EXIT_LOG_LINES, errorLine } from '../service/error-line.ts';
 import type { ManagerScope } from './manager-scope.ts';
 import { call } from './systemctl.ts';
 import type { UnitView } from './unit-properties.ts';
@@ -20,8 +20,7 @@ export type UnitEvent = 'started' | 'stopped' | 'failed';
 const OWN_RESULTS = ['start-limit-hit', 'watchdog', 'oom-kill'];
 
 const TIMEOUT_MS = 20_000;
-/** Enough for a Go stack trace. */
-const REPORTED_LINES = 200;
+const EVENTS_READ = 200;
 /** systemd's `MESSAGE_ID`s, from its message catalog. */
 const EVENTS: Readonly<Record<string, UnitEvent>> = {
   '39f53479d3a045ac8e11786248231fbf': 'started',
@@ -81,7 +80,7 @@ export class UnitLog {
   async errorLine(): Promise<string | undefined> {
     const since = await this.#since();
     if (since === null) return undefined;
-    return errorLine(await this.#read(REPORTED_LINES, this.#ofUnit(false), since));
+    return errorLine(await this.#read(EXIT_LOG_LINES, this.#ofUnit(false), since));
   }
 
   /** systemd's last lifecycle event for the unit in this boot; null when the journal has none. */
@@ -89,7 +88,7 @@ export class UnitLog {
     const { user } = this.#scope;
     const unit = user === null ? [`UNIT=${this.#unit}`, '_PID=1'] : [`USER_UNIT=${this.#unit}`, `_UID=${user.uid}`];
     const ids = Object.keys(EVENTS).map((id) => `MESSAGE_ID=${id}`);
-    const lines = await this.#read(REPORTED_LINES, [
+    const lines = await this.#read(EVENTS_READ, [
       '--output=json',
       '--output-fields=MESSAGE,MESSAGE_ID',
       ...unit,

@@ -9,7 +9,7 @@ import { readTextIfThere } from '../../host/read-if-there.ts';
 import { writePrivateFile } from '../../host/record-file.ts';
 import { followStartsInHold } from '../../lifecycle/stop-service.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
-import { errorLines } from '../../runtime/service/error-line.ts';
+import { EXIT_LOG_LINES, errorLines } from '../../runtime/service/error-line.ts';
 import { dependsOnDataDir } from '../actions/checkpoint-actions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
@@ -28,7 +28,6 @@ import { reserveOf } from './rollback-reserve.ts';
 
 /** The failed version's last lines, beside its backup. */
 export const FAILED_VERSION_LOG = 'failed-version.log';
-const KEPT_LOG_LINES = 200;
 const REPORTED_LOG_LINES = 20;
 const REPORTED_LINE_CHARACTERS = 2_000;
 
@@ -186,7 +185,7 @@ async function keepLog({ log }: RunEnvironment, component: Component, record: At
   const wasStarted = record.progress.steps.some(({ name, state }) => name === 'start_node' && state !== 'already_done');
   if (!wasStarted || record.logTail.length > 0) return;
   try {
-    const lines = await component.runtime.logTail(KEPT_LOG_LINES);
+    const lines = await component.runtime.logTail(EXIT_LOG_LINES);
     record.logTail = errorLines(lines, REPORTED_LOG_LINES).map((line) => line.slice(0, REPORTED_LINE_CHARACTERS));
     const dir = backupDirOf(component, record.attemptId);
     await makeListable(dir);
@@ -203,6 +202,6 @@ async function keepHookWords(record: AttemptRecord, component: Component): Promi
   if (step === null || hookPointOf(step) === null) return false;
   const said = await readTextIfThere(join(backupDirOf(component, record.attemptId), hookLogName(step, 'step')));
   const lines = said?.trimEnd().split('\n') ?? [];
-  record.logTail = lines.slice(-REPORTED_LOG_LINES).map((line) => line.slice(0, REPORTED_LINE_CHARACTERS));
+  record.logTail = errorLines(lines, REPORTED_LOG_LINES).map((line) => line.slice(0, REPORTED_LINE_CHARACTERS));
   return true;
 }

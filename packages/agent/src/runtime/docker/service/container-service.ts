@@ -4,7 +4,7 @@ import { isSameProcess, type ProcessIdentity, readProcess, stillAlive } from '..
 import { endedOrAborted } from '../../../host/timers.ts';
 import { parsePinned, withoutTag } from '../../artifacts/image-reference.ts';
 import { RuntimeError, type RuntimeStatus, ServiceRemoved, type StartOptions } from '../../contract/runtime-adapter.ts';
-import { errorLine, startFailed } from '../../service/error-line.ts';
+import { EXIT_LOG_LINES, errorLine, startFailed } from '../../service/error-line.ts';
 import type { ContainerView, DockerApi } from '../api/docker-api.ts';
 import { DockerError, nullOnStatus } from '../api/docker-error.ts';
 import { containerLog } from '../api/run-container.ts';
@@ -18,7 +18,6 @@ import { clearStaleNeighbours } from './stale-neighbour.ts';
 import { watchStart } from './start-watch.ts';
 
 const POLL_MS = 50;
-const LOG_LINES = 200;
 
 interface StatusSample {
   /** Null during a swap, when no container has the name. */
@@ -124,7 +123,7 @@ export class ContainerService {
     if (runs) await this.release();
     else await this.#launch(found, options.signal);
     // An unreadable log must not hide the cause.
-    const saidLast = async () => errorLine(await this.logTail(LOG_LINES).catch(() => []));
+    const saidLast = async () => errorLine(await this.logTail(EXIT_LOG_LINES).catch(() => []));
     const restartsBefore = runs ? (found.view?.RestartCount ?? 0) : 0;
     await watchStart(
       this.name,
