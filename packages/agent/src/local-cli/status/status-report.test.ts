@@ -2,7 +2,9 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { nodeStop } from '../../app/node-commands.ts';
+import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
 import { failedVersionLog, historyReport } from './history-report.ts';
 import { historyText } from './history-text.ts';
@@ -68,4 +70,20 @@ it('the status works while the agent is down', async () => {
     components: [{ state: 'running' }],
   });
   expect(statusText(report)).toContain('not running');
+});
+
+it('the status tells a node that has crashed from one that was stopped', async () => {
+  const runtime = { type: 'process', command: ['/bin/false'], restart_delay_ms: 60_000 };
+  const broken = await ProcessHost.make({ runtime });
+  onTestFinished(() => broken.dispose());
+  const { config } = broken;
+  for (const component of config.components) await adapterFor(config, component, sharedByAdapters()).prepare();
+  await expect.poll(async () => (await statusReport(config)).components[0]?.crashed, { timeout: 30_000 }).toBe(true);
+  const report = await statusReport(config);
+  expect(statusText(report)).toContain('node  crashed, waiting_restart  (');
+  // This is the state of a container or unit that nothing restarts.
+  const components = report.components.map((one) => ({ ...one, state: 'stopped' as const }));
+  expect(statusText({ ...report, components })).toContain('node  crashed  (');
+  await nodeStop(config, 'node', true);
+  expect(statusText(await statusReport(config))).toContain('node  stopped');
 });

@@ -32,6 +32,8 @@ export interface ComponentStatus {
   readonly runtime: string;
   /** Null if the runtime does not respond; `error` has the reason. */
   readonly state: RuntimeStatus['state'] | null;
+  /** It has exited by itself. `state` is the runtime's, and says only whether the service has a process. */
+  readonly crashed: boolean;
   /** An upgrade, or another node that uses its key, prevents it from starting automatically. */
   readonly held: boolean;
   /** Why no upgrade starts it; absent if it is meant to run. */
@@ -114,6 +116,7 @@ async function componentStatus(
     service: adapter.serviceName(),
     runtime: adapter.runtimeType,
     state: status?.state ?? null,
+    crashed: status?.crashed ?? false,
     held: status?.held ?? false,
     ...(staysDown && { stays_down: staysDown }),
     ...(warning && { warning }),
@@ -159,10 +162,10 @@ export function statusText(report: StatusReport): string {
 }
 
 function componentLines(component: ComponentStatus): string[] {
-  const { binary_name, service, runtime, state, held, main_pid, restarts, running, installed, open, error } = component;
+  const { binary_name, service, runtime, held, main_pid, restarts, running, installed, open, error } = component;
   const { stays_down, warning } = component;
   const lines = [
-    `${binary_name}  ${state ?? 'unknown'}${held ? `, held down${stays_down ? '' : ' by an upgrade'}` : ''}  (${runtime}: ${service})`,
+    `${binary_name}  ${stateText(component)}${held ? `, held down${stays_down ? '' : ' by an upgrade'}` : ''}  (${runtime}: ${service})`,
     ...(stays_down ? [`  stays down, because ${stays_down}`] : []),
     ...(warning ? [`  Warning: ${warning}`] : []),
   ];
@@ -172,6 +175,11 @@ function componentLines(component: ComponentStatus): string[] {
   );
   lines.push(`  installed  ${installed.checksum === running.checksum ? 'the same' : versionLine(installed)}`);
   return open === null ? lines : [...lines, ...openLines(component)];
+}
+
+function stateText({ state, crashed }: ComponentStatus): string {
+  if (!crashed) return state ?? 'unknown';
+  return state === 'waiting_restart' ? `crashed, ${state}` : 'crashed';
 }
 
 function openLines({ open }: ComponentStatus): string[] {
