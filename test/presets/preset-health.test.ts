@@ -205,3 +205,13 @@ it('an execution client without the net API is judged without its peers, but not
     'ok',
   );
 });
+
+it.each([
+  ['is 64 confirmations behind L1', 1_730_000_000 - 64 * 12, 'ok'],
+  ['has stood still for half an hour', 1_730_000_000 - 1_800, 'degraded'],
+  ['has not begun', 0, 'degraded'],
+])('an op-node that gets blocks by gossip, and whose derivation %s', async (_, timestamp, application_health) => {
+  const head = { number: HEIGHT, timestamp: 1_730_000_000 };
+  const optimism_syncStatus = { head_l1: head, unsafe_l2: head, current_l1: { timestamp } };
+  expect(await read('op-node', { optimism_syncStatus })).toMatchObject({ ...OK, application_health });
+});

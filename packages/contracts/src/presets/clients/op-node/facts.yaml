@@ -17,11 +17,14 @@ answers:
     optimism_syncStatus:
       head_l1: { number: 21000000, timestamp: 1730000000 }
       unsafe_l2: { number: 4096, timestamp: 1730000008 }
+      current_l1: { number: 20999996, timestamp: 1729999952 }
   syncing:
     optimism_syncStatus:
       head_l1: { number: 21000000, timestamp: 1730000000 }
       unsafe_l2: { number: 4096, timestamp: 1729990000 }
+      current_l1: { number: 20999175, timestamp: 1729990100 }
   isolated:
     optimism_syncStatus:
       head_l1: { number: 0, timestamp: 0 }
+      current_l1: { number: 0, timestamp: 0 }
       unsafe_l2: { number: 4096, timestamp: 1730000008 }

@@ -16,11 +16,15 @@ const opNode: Preset = {
           op_block_time: 'result.unsafe_l2.timestamp',
           op_l1_head: 'result.head_l1.number',
           op_l1_head_time: 'result.head_l1.timestamp',
+          op_l1_derived_time: 'result.current_l1.timestamp',
         },
       },
     ],
-    // All values are 0 until the node has reached L1 and its execution client.
-    healthy_expression: 'metrics.op_l1_head > 0 && metrics.op_block > 0',
+    // All values are 0 until the node has reached L1 and its execution client. Blocks also come by gossip, so only
+    // `current_l1` shows that it derives them, and it may wait for 64 confirmations. The safe head would not do, because
+    // it rests for hours between batches. As a matter of sync, an outage of L1 would take every node out of rotation.
+    healthy_expression:
+      'metrics.op_l1_head > 0 && metrics.op_block > 0 && metrics.op_block_time - metrics.op_l1_derived_time <= 1200.0',
     // Expressions have no clock, so the head of L1 stands in for it.
     synced_expression: 'metrics.op_l1_head > 0 && metrics.op_l1_head_time - metrics.op_block_time <= 60.0',
     height_metric: 'op_block',

@@ -13,6 +13,10 @@ const osmosis: Preset = {
     checksums: 'sha256sum.txt',
     image: 'osmolabs/osmosis:{version}',
   },
+  hazards: [
+    ...cosmosSdk.hazards,
+    'Every start resets some config keys, such as timeout_commit, unless osmosisd runs with --reject-config-defaults.',
+  ],
 };
 
 export const presets = { osmosis } as const;
