@@ -72,15 +72,19 @@ export function isNamedAfter(name: string, program: string): boolean {
 
 /** Whether the process has a file under the directory open for writing. `folder` must end in a slash. */
 export async function writesIn(pid: number, folder: string): Promise<boolean> {
-  const fds = (await readdir(`/proc/${pid}/fd`).catch(unlessForeign)) ?? [];
-  const written = await Promise.all(fds.map((fd) => isWritten(pid, fd, folder)));
-  return written.includes(true);
+  return (await filesWrittenIn(pid, folder)).length > 0;
 }
 
-async function isWritten(pid: number, fd: string, folder: string): Promise<boolean> {
+/** The paths of those files, as the process sees them. */
+export async function filesWrittenIn(pid: number, folder: string): Promise<string[]> {
+  const fds = (await readdir(`/proc/${pid}/fd`).catch(unlessForeign)) ?? [];
+  return (await Promise.all(fds.map((fd) => pathIfWritten(pid, fd, folder)))).filter((path) => path !== null);
+}
+
+async function pathIfWritten(pid: number, fd: string, folder: string): Promise<string | null> {
   const path = await readlink(`/proc/${pid}/fd/${fd}`).catch(unlessForeign);
-  if (!path?.startsWith(folder) || path.includes(NOT_THE_NODES)) return false;
+  if (!path?.startsWith(folder) || path.includes(NOT_THE_NODES)) return null;
   const info = (await readFile(`/proc/${pid}/fdinfo/${fd}`, 'utf8').catch(unlessForeign)) ?? '';
   const flags = Number.parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? '0', 8);
-  return (flags & 3) !== READ_ONLY;
+  return (flags & 3) === READ_ONLY ? null : path;
 }
