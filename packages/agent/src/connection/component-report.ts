@@ -100,6 +100,8 @@ export async function reportOn(
   const following = component.keys?.follow(status, keysInUse(signing)).then(() => null, describeError);
   // Memory is only shown, so a failure to read it must not make the component look down.
   const memory = status.mainPid ? await residentBytes(status.mainPid).catch(() => null) : null;
+  // Nor must a failed search for a second instance.
+  const others = status.otherInstances ?? (await runtime.otherInstances?.(status).catch(() => null));
   const report = {
     binaryName,
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],
@@ -126,7 +128,7 @@ export async function reportOn(
     stopped: status.state === 'stopped' && !isMeantToRun(status) && !status.exited,
     asksToStart,
     ...(stoppedAtBootMs !== undefined && { stoppedAtBootMs: BigInt(stoppedAtBootMs) }),
-    otherInstances: [...(status.otherInstances ?? [])],
+    otherInstances: [...(others ?? [])],
     runtimeHealth: status.healthCheck ? RUNTIME_HEALTHS[status.healthCheck.status] : RuntimeHealth.UNSPECIFIED,
     startPeriodMs: Math.min(Math.round(status.healthCheck?.startPeriodMs ?? 0), 2 ** 32 - 1),
     ...(notice && { haltNotice: { height: BigInt(notice.height), planName: notice.planName } }),

@@ -40,6 +40,17 @@ describe('an edit by key', () => {
     expect(agent.host.process?.configs).toBe(`${PATH}=${MINE}`);
   });
 
+  it.each([
+    ['one of its keys', edit(), '"1s"', [`consensus.timeout in ${PATH}`]],
+    ['only another key', edit(), '"mine"', []],
+    ['a file that was written whole', template, '"node"', [PATH]],
+  ])('reports what is lost if the node rewrites %s as it starts', async (_, fields, value, rewrittenConfigs) => {
+    const result = await agent.send(Operation.UPGRADE, fields, async (point) => {
+      if (point === 'after:reload_daemon') agent.host.configs.set(PATH, config()?.replace(value, '"other"') ?? '');
+    });
+    expect(result).toMatchObject({ ...COMPLETED, rewrittenConfigs });
+  });
+
   it('finds a relative path in the data directory, in the upgrade and in its rollback', async () => {
     const path = 'config/config.toml';
     const onHost = `${agent.dataDir}/${path}`;

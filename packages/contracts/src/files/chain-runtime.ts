@@ -68,8 +68,8 @@ export const chainRuntimeSchema = z.strictObject({
   dry_start: dryStartSchema
     .optional()
     .describe(
-      'How a new binary is test-run before the node is stopped. By default it is run with `--version`, or ' +
-        '`version` for an armed Cosmos SDK fork outside containers. Kubernetes pods get no test run.',
+      'How a new binary is test-run before the node is stopped. By default it is asked for its version, which ' +
+        'must succeed only for an armed Cosmos SDK fork outside containers. Kubernetes pods get no test run.',
     ),
   signatures: signaturesSchema
     .optional()

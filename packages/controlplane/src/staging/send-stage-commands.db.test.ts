@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vit
 import { ChainFiles } from '../manifests/chain-files.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
 import { sendStageCommands } from './send-stage-commands.ts';
+import { takeStagingResults } from './staging-results.ts';
 
 let api: ApiFixture;
 beforeAll(async () => {
@@ -41,6 +42,19 @@ it('a staging command names the artifact and its checksum', async () => {
   expect(await look()).toBe(1);
   const { artifact } = await reported(nodeId);
   expect(artifact).toMatchObject({ url: 'https://example.org/v2.0.0', checksum: checksumOf('b') });
+});
+
+it('a node that is staged without a fork says if its binary names another version', async () => {
+  const { db, pool } = api.database;
+  const id = await insertRollout(db, { status: 'running', targets_resolved_at: new Date(), stage: true });
+  await insertRolloutNode(db, id, await insertNode(db), { previous_version: 'v1.0.0' });
+  await look();
+  await pool.query(`update agent_commands
+    set status = 'completed', outcome = 'completed', ended_at = now(), result = '{"trial_output": "v1.0.0"}'`);
+  await takeStagingResults(db);
+  expect(await db.selectFrom('rollout_nodes').select(['stage_state', 'stage_error']).execute()).toEqual([
+    { stage_state: 'staged', stage_error: 'the staged binary says that it is v1.0.0, not v2.0.0' },
+  ]);
 });
 
 /** A running rollout that agents activate at height 500, with one node that has not been sent a command yet. */

@@ -69,7 +69,7 @@ function stageResultOf(result: StagingResult): StageResult {
   const { operation, outcome, errorCode, errorMessage, goal, state } = result;
   if (outcome === 'completed') {
     if (operation === 'UNSTAGE') return { state: 'unstaged', error: null };
-    return goal === 'armed' ? { state: 'armed', error: doubtOf(result) } : { state: 'staged', error: null };
+    return { state: goal === 'armed' ? 'armed' : 'staged', error: doubtOf(result) };
   }
   if (errorCode === 'already_begun') return { state: 'activated', error: null };
   if (outcome === null && (operation === 'UNSTAGE' || state === 'armed')) return { error: NO_ANSWER };

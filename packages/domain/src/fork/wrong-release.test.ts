@@ -28,3 +28,24 @@ it('only a halt height that comes with other changes can do without a new binary
   const needs = [needsNewBinary('v2', true), needsNewBinary(null, false), needsNewBinary(null, true)];
   expect(needs).toEqual([true, true, false]);
 });
+
+it.each([
+  'Bitcoin Core daemon version v#\nCopyright (C) 2009-2025',
+  'Nimbus beacon node v#-a1b2c3-stateofus\n\neth2 specification v1.5.0\n\nNim Compiler Version 2.2.4',
+  "Monero 'Fluorine Fermi' (v#-release)",
+  'teku/v#/linux-x86_64/-eclipseadoptium-openjdk64bitservervm-java-21',
+  'avalanchego/# [database=v1.4.5, rpcchainvm=39, go=1.23.9]',
+  'neard (release #) (build #) (rustc 1.85.0)',
+  'Lodestar: a consensus client.\n  * Version: v#/a1b2c3d',
+])('the banner %j contradicts only other releases', (banner) => {
+  const output = banner.replaceAll('#', '25.9.0');
+  for (const same of ['v25.9.0', '25.9', 'v25', '25.09.0', 'v25.9.0-hotfix', '20260105']) {
+    expect(contradictingVersion(output, same)).toBeNull();
+  }
+  expect(contradictingVersion(output, 'v25.9.1')).toContain('25.9.0');
+});
+
+it('compares the numbers behind the name of a network', () => {
+  const found = ['mainnet-v1.2.3', 'mainnet-v1.2.4'].map((tag) => contradictingVersion('sui-node 1.2.3', tag));
+  expect(found).toEqual([null, '1.2.3']);
+});

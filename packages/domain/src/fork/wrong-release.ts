@@ -1,5 +1,3 @@
-import { compareBaseVersions } from '../release/find/compare-versions.ts';
-
 export const SAME_BINARY = 'the release is the very binary that the node already has, so it cannot cross the fork';
 
 /**
@@ -11,8 +9,14 @@ export function needsNewBinary(plan: string | null, changesMore: boolean): boole
   return plan !== null || !changesMore;
 }
 
-/** A line with a version after at most two words. A bare number may be a commit, so it needs a `v` or a dot. */
-const VERSION_LINE = /^(?:[a-z][\w-]*:? +){0,2}((?:v\d+|\d+\.\d+)(?:\.\d+)*(?:[-+][\w.+-]{1,60})?)(?:\s|$)/i;
+/** A bare number may be a commit or a date, so a version needs a `v` or a dot. */
+const NUMBERS = String.raw`(?:v\d+|\d+\.\d+)(?:\.\d+)*`;
+const VERSION = String.raw`(${NUMBERS}(?:[-+][\w.+-]{1,60})?)(?:[\s/)]|$)`;
+/** A first line with the client's name before its version. The lines below it may have those of libraries. */
+const BANNER = new RegExp(String.raw`^(?:[a-z][\w-]*[ '(/]+){1,4}(?=v?\d+\.\d+\.\d)${VERSION}`, 'i');
+/** A line with a version after at most two words. */
+const VERSION_LINE = new RegExp(String.raw`^(?:\* )?(?:[a-z][\w-]*:? +){0,2}${VERSION}`, 'i');
+const ANYWHERE = new RegExp(String.raw`(?<![\w.])${NUMBERS}`, 'gi');
 /** What a build calls itself when it was not made from a release's tag. */
 const UNTAGGED = /^v?0\.0\.0|-\d+-g[0-9a-f]{6,}/;
 
@@ -21,13 +25,17 @@ const UNTAGGED = /^v?0\.0\.0|-\d+-g[0-9a-f]{6,}/;
  * several versions or nothing, and none of that is evidence.
  */
 export function contradictingVersion(output: string, release: string): string | null {
-  const [printed, ...others] = new Set(output.split('\n').flatMap((line) => VERSION_LINE.exec(line.trim())?.[1] ?? []));
-  if (printed === undefined || others.length > 0 || UNTAGGED.test(printed)) return null;
-  const [one, other] = [numbersOf(printed), numbersOf(release)];
-  if (one.slice(0, other.length).every((number, at) => number === other[at])) return null;
-  return compareBaseVersions(printed, release) ? printed : null;
+  const lines = output.trim().split(/\s*\n\s*/);
+  const banner = BANNER.exec(lines[0] ?? '')?.[1];
+  const [printed, ...others] = banner ? [banner] : new Set(lines.flatMap((line) => VERSION_LINE.exec(line)?.[1] ?? []));
+  const wanted = numbersIn(release);
+  if (printed === undefined || others.length > 0 || UNTAGGED.test(printed) || wanted.length === 0) return null;
+  const fits = (one: readonly number[]): boolean =>
+    wanted.some((other) => one.slice(0, other.length).every((number, at) => number === other[at]));
+  return numbersIn(output).some(fits) ? null : printed;
 }
 
-function numbersOf(version: string): number[] {
-  return (/\d+(\.\d+)*/.exec(version)?.[0].split('.') ?? []).map(Number);
+/** The numbers of each version in a text. */
+function numbersIn(text: string): number[][] {
+  return (text.match(ANYWHERE) ?? []).map((version) => version.replace(/^v/i, '').split('.').map(Number));
 }

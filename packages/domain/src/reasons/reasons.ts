@@ -335,7 +335,8 @@ export function messageOf({ code, params }: Pick<Reason, 'code' | 'params'>): st
   if (params.direction === 'rollback' && FAILED_UPGRADES.includes(code))
     return `The previous version could not be restored: ${params.error}`;
   const counted = (_: string, name: string) => (params[name] === 0 ? '' : `, {${name}} ${name.replace('_', ' ')}`);
-  const sentence = REASONS[code].sentence.replace(/\{, (\w+)\}/g, counted);
+  const warning = params.warning === undefined ? '' : ' Warning: {warning}.';
+  const sentence = REASONS[code].sentence.replace(/\{, (\w+)\}/g, counted) + warning;
   return sentence.replace(/\{(\w+)(\?)?(?: (\w+)s)?\}/g, (_, name: string, optional?: string, noun?: string) => {
     // What a person has typed may lack the full stop that the next sentence needs.
     const stop = sentence.includes(`{why}{${name}?}`) && !/[.!?]$/.test(`${params.why}`) ? '.' : '';

@@ -10,8 +10,9 @@ import { findIsolation, type Isolation, runIsolated, SYSTEM_PATH, scratchFolder 
 export interface DryStart {
   /** The path of the new binary before it is installed. */
   readonly path: string;
-  /** The chain's arguments, which must exit with 0. Null: `--version`, where any response shows that it runs. */
+  /** The chain's arguments, which must exit with 0. Null: it is asked for its version, and any response passes. */
   readonly wanted: { readonly args: readonly string[]; readonly timeoutMs: number } | null;
+  readonly versionArgs?: readonly string[] | undefined;
   /** The service's user. The binary gets no privileges. */
   readonly identity: ServiceIdentity;
   /** Directories that belong to the release. */
@@ -23,6 +24,8 @@ export interface DryStart {
 
 /** The dry start for a chain that configures none. */
 export const DEFAULT_DRY_START = { args: ['--version'], timeoutMs: 5_000 };
+/** A Cosmos SDK binary builds its whole application first. */
+const VERSION_MS = 10_000;
 /** What the loaders of glibc and musl say when a library, or a version of one, is missing. */
 const LOADER_TROUBLE =
   /error while loading shared libraries|version `[^']+' not found|symbol lookup error|Error (?:loading shared library|relocating)/;
@@ -69,6 +72,14 @@ export async function requireStarts(dryStart: DryStart): Promise<string | null> 
   return answer.code === 0 ? answer.output : null;
 }
 
+/** The arguments and the timeout of a trial run. */
+export function trialCall({
+  wanted,
+  versionArgs,
+}: Pick<DryStart, 'wanted' | 'versionArgs'>): NonNullable<DryStart['wanted']> {
+  return wanted ?? (versionArgs ? { args: versionArgs, timeoutMs: VERSION_MS } : DEFAULT_DRY_START);
+}
+
 /** What a binary prints in a trial run; null if it fails. */
 export async function trialOutput(dryStart: DryStart): Promise<string | null> {
   const isolation = await findIsolation(dryStart.signal);
@@ -84,9 +95,9 @@ export async function trialNotes(signal: AbortSignal): Promise<string[]> {
 
 /** The binary can print what `setpriv` would, so every step must be safe. */
 async function isolatedAnswer(isolation: Isolation, dryStart: DryStart): Promise<CommandEnd> {
-  const { wanted, identity, signal } = dryStart;
+  const { identity, signal } = dryStart;
   const view = await viewOf(dryStart);
-  const { timeoutMs } = wanted ?? DEFAULT_DRY_START;
+  const { timeoutMs } = trialCall(dryStart);
   const user = isolation === 'user' ? [] : userOptions(identity);
   // The first process of a PID namespace ignores signals, so the shell stays.
   const run = (drop: readonly string[]): Promise<CommandEnd> => {
@@ -112,8 +123,8 @@ async function viewOf({ path, wanted, identity, releaseDirs = [], node }: DrySta
 }
 
 async function answerOnTheHost(dryStart: DryStart): Promise<CommandEnd> {
-  const { path, wanted, identity, signal } = dryStart;
-  const { args, timeoutMs } = wanted ?? DEFAULT_DRY_START;
+  const { path, identity, signal } = dryStart;
+  const { args, timeoutMs } = trialCall(dryStart);
   const home = await scratchFolder();
   try {
     const isRoot = process.getuid?.() === 0;
@@ -150,10 +161,10 @@ function environmentOf({ loaderEnv }: ServiceIdentity, home: string): Record<str
  * @param start shell code that runs `"$@"`
  */
 function withoutPrivileges(options: readonly string[], dryStart: DryStart, home: string, start: string): string[] {
-  const { path, wanted, identity } = dryStart;
+  const { path, identity } = dryStart;
   const variables = Object.entries(environmentOf(identity, home)).map(([name, value]) => `${name}=${value}`);
   const shell = ['sh', '-c', `${EXPORT}; ${start}`, 'sh', ...variables];
-  return ['setpriv', ...options, '--no-new-privs', ...shell, '--', path, ...(wanted ?? DEFAULT_DRY_START).args];
+  return ['setpriv', ...options, '--no-new-privs', ...shell, '--', path, ...trialCall(dryStart).args];
 }
 
 /** The error for a failed dry start; null if it passed. */

@@ -49,6 +49,8 @@ export interface RuntimeAdapter {
 
   /** What the host shows now. Never cached. */
   status(): Promise<RuntimeStatus>;
+  /** `otherInstances` of the status, for a runtime that finds them too slowly to look at every call. */
+  otherInstances?(status: RuntimeStatus): Promise<readonly string[]>;
   /** `held` of the status, for a runtime that can tell it much faster. It is asked while the node is down. */
   isHeld?(): Promise<boolean>;
 
@@ -136,10 +138,10 @@ export interface RuntimeAdapter {
 
   /**
    * Checks the checksum, the platform and that it can run, before the stop. Safe to repeat.
-   * @param onOutput gets what the new binary printed, if its trial run exited with 0
+   * @returns what the new binary printed; null unless it had a trial run that exited with 0
    * @throws RuntimeError `checksum_mismatch`, `wrong_platform`, `not_executable`
    */
-  verifyArtifact(handle: ArtifactHandle, signal: AbortSignal, onOutput?: (text: string) => void): Promise<void>;
+  verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<string | null>;
 
   /** Whether the installed artifact has this checksum. */
   isArtifactInstalled(installedChecksum: string): Promise<boolean>;
@@ -278,8 +280,10 @@ export interface WantedArtifact {
   readonly signedBy?: readonly string[];
   /** How many of those keys must have signed; absent means one. */
   readonly signatureThreshold?: number;
-  /** How the new binary is tested before the stop. If absent, `--version` is run and any response passes. */
+  /** How the new binary is tested before the stop. If absent, it is asked for its version and any response passes. */
   readonly dryStart?: { readonly args: readonly string[]; readonly timeoutMs: number };
+  /** The arguments with which its preset's client prints its version. */
+  readonly versionArgs?: readonly string[] | undefined;
   /** Installs this version at its own path and points the symlink to it. If absent, the symlink is followed. */
   readonly release?: WantedRelease;
   /** The version as a directory's name. Set if the manifest leaves it to the host whether a symlink is followed. */

@@ -237,17 +237,11 @@ export class DockerAdapter extends ConfigFileAdapter implements RuntimeAdapter {
     if (this.#backupRoot !== null) await removeStagedImage(this.#backupRoot, this.serviceName());
   }
 
-  async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal, onOutput?: (text: string) => void): Promise<void> {
+  async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<string | null> {
     const image = await this.#store.verify(handle, signal);
     const container = await this.#container();
     const args = await this.definition.argsFor(container, handle.artifact, null);
-    await this.#preflight.requireImage(
-      withArgs(await this.#backupOf(container), args),
-      handle,
-      image,
-      signal,
-      onOutput,
-    );
+    return this.#preflight.requireImage(withArgs(await this.#backupOf(container), args), handle, image, signal);
   }
 
   async isArtifactInstalled(installedChecksum: string): Promise<boolean> {

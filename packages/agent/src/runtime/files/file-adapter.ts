@@ -18,6 +18,7 @@ import {
   type LockWait,
   type ReservedAttempt,
   RuntimeError,
+  type RuntimeStatus,
   type WantedArtifact,
 } from '../contract/runtime-adapter.ts';
 import { findLayout } from '../cosmovisor/layout.ts';
@@ -31,6 +32,7 @@ import { listedPath } from '../kinds/tree/stage-files.ts';
 import { tryRelease } from '../kinds/trial-run.ts';
 import { Cosmovisor } from '../release/cosmovisor.ts';
 import { undoRelease } from '../release/release-switch.ts';
+import { SecondInstances } from '../service/second-instances.ts';
 import { identityOfProcess, ownerOf } from '../service/service-identity.ts';
 import { claimedRelease, releaseChecksum } from '../tree/inventory.ts';
 import { isSwitchStarted, readStaged, removeStaging, stagingDirectories } from '../tree/staged-release.ts';
@@ -48,12 +50,19 @@ export abstract class FileAdapter extends ConfigFileAdapter {
   readonly #settings: ReleaseSettings;
   readonly #single: SingleFile;
   readonly #kinds: { readonly tree: FileTree; readonly package: DebianPackage };
+  readonly #instances: SecondInstances | null;
 
   constructor(settings: ReleaseSettings) {
     super(settings.configRoots);
     this.#settings = settings;
     this.#single = new SingleFile(settings, () => this.#backupDirs());
     this.#kinds = { tree: new FileTree(settings), package: new DebianPackage(settings) };
+    const { installPath, dataDir } = settings;
+    this.#instances = dataDir === undefined ? null : new SecondInstances({ installPath, dataDir });
+  }
+
+  async otherInstances(status: RuntimeStatus): Promise<string[]> {
+    return this.#instances?.beside([status, ...(status.companions ?? [])]) ?? [];
   }
 
   /** `sha256:<hex>` that identifies the installed release; null when there is none. */
@@ -143,10 +152,9 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     return [await this.#single.downloadPath(artifact), ...this.#stagingDirectories(artifact)];
   }
 
-  async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal, onOutput?: (text: string) => void): Promise<void> {
+  async verifyArtifact(handle: ArtifactHandle, signal: AbortSignal): Promise<string | null> {
     const trial = await this.#kind(handle).verify(handle, signal);
-    const output = await tryRelease(trial, handle.artifact, this.#settings, await this.serviceProcess(), signal);
-    if (output !== null) onOutput?.(output);
+    return tryRelease(trial, handle.artifact, this.#settings, await this.serviceProcess(), signal);
   }
 
   /** The inventory is compared first, so that the usual answer during the downtime does not depend on its length. */

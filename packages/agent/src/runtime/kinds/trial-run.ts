@@ -20,7 +20,7 @@ import type { ReleaseSettings, Trial } from './release-kind.ts';
  */
 export async function tryRelease(
   trial: Trial,
-  { dryStart }: WantedArtifact,
+  { dryStart: wanted, versionArgs }: WantedArtifact,
   settings: ReleaseSettings,
   pid: number | null,
   signal: AbortSignal,
@@ -34,7 +34,7 @@ export async function tryRelease(
     const isScript = (await programType(path)) === 'script';
     const identity = { ...service, loaderEnv: { ...(isScript && service.interpreterEnv), ...loaderEnv } };
     const releaseDirs = directory === undefined ? [] : [directory];
-    return requireStarts({ path, wanted: dryStart ?? null, identity, releaseDirs, node: settings, signal });
+    return requireStarts({ path, wanted: wanted ?? null, versionArgs, identity, releaseDirs, node: settings, signal });
   };
   try {
     return await run(trial.binary, loaderEnvOf(trial, service.loaderEnv), trial.tree ?? trial.roots?.trial);

@@ -174,13 +174,14 @@ export class PodAdapter implements RuntimeAdapter {
   }
 
   /** The kubelet has checked the digest. */
-  async verifyArtifact({ artifact, location }: ArtifactHandle): Promise<void> {
+  async verifyArtifact({ artifact, location }: ArtifactHandle): Promise<null> {
     refuseSignatures(artifact);
     if ((await this.#pulls.find(artifact.checksum)) === null)
       throw new RuntimeError(
         'image_gone',
         `${location} is no longer on the machine of ${this.serviceName()}: try again`,
       );
+    return null;
   }
 
   async isArtifactInstalled(installedChecksum: string): Promise<boolean> {

@@ -57,6 +57,13 @@ describe('the trial run of an image', () => {
     await expectRefusal(await image({ first: 'echo bad build; exit 1' }), 'dry_start_failed', /bad build/, DRY_START);
   });
 
+  it("asks for the version in its preset's way", async () => {
+    await node.run((await image()).url);
+    const next = await image({ first: 'if [ "$1" = version ]; then echo v1.0.0; exit; fi' });
+    const result = await node.agent.upgrade(next, { payload: { preset: 'cosmos-sdk' } });
+    expect(result).toMatchObject({ ...COMPLETED, trialOutput: expect.stringContaining('v1.0.0') });
+  });
+
   it('has no network and none of the mounts or secret variables', async () => {
     await node.run((await image()).url, '-e VALIDATOR_KEY=secret -e NETWORK=main');
     const report = await image({

@@ -24,7 +24,14 @@ import { SOCKET } from './test-container.ts';
 export interface CommandOptions {
   readonly payload?: Pick<
     MessageInitShape<typeof UpgradePayloadSchema>,
-    'configFiles' | 'driftPolicy' | 'dryStart' | 'budgets' | 'containerArgs' | 'targetVersion' | 'undoesAttemptId'
+    | 'configFiles'
+    | 'driftPolicy'
+    | 'dryStart'
+    | 'preset'
+    | 'budgets'
+    | 'containerArgs'
+    | 'targetVersion'
+    | 'undoesAttemptId'
   >;
   /** Fault point of the executor → what happens there. */
   readonly at?: Readonly<Record<string, () => Promise<unknown>>>;

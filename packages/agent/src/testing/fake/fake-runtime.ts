@@ -143,10 +143,10 @@ export class FakeRuntime implements RuntimeAdapter {
     this.#host.acquired = null;
   }
 
-  async verifyArtifact(handle: ArtifactHandle, _: AbortSignal, onOutput?: (text: string) => void): Promise<void> {
+  async verifyArtifact(handle: ArtifactHandle, _: AbortSignal): Promise<string | null> {
     this.#beforeCall('verifyArtifact');
     if (this.#host.acquired !== handle.installedChecksum) throw new RuntimeError('checksum_mismatch', 'it changed');
-    onOutput?.(`built as ${handle.installedChecksum}`);
+    return `built as ${handle.installedChecksum}`;
   }
 
   async isArtifactInstalled(installedChecksum: string): Promise<boolean> {

@@ -6,6 +6,7 @@ import { ensureStopped, lockInstaller, requireMigrationSpace } from './stop-cond
 import { knownArtifact, requireAcquired, requireWantedChecksum, wantedChecksum } from './wanted-checksum.ts';
 
 const MB = 1024 * 1024;
+const LONGEST_TRIAL_OUTPUT = 2_000;
 
 /** Downloads the new artifact to where a rename can install it, without touching the node. */
 export const acquireArtifact: UpgradeAction = {
@@ -106,10 +107,23 @@ async function verify(params: ActionParams): Promise<ArtifactHandle | null> {
   // A shortage that may pass must not disarm a fork. The stop checks again.
   if (params.purpose !== 'fork') await requireMigrationSpace(params);
   const handle = await runtime.findAcquiredArtifact(knownArtifact(params));
-  if (handle !== null) await runtime.verifyArtifact(handle, signal, params.onTrialOutput);
-  if (handle !== null || (await runtime.isArtifactInstalled(requireWantedChecksum(params)))) return handle;
-  throw new AgentError(
-    'artifact_missing',
-    `the downloaded ${artifact.name} was removed before it could be verified: try again`,
-  );
+  if (handle === null && !(await runtime.isArtifactInstalled(requireWantedChecksum(params)))) {
+    throw new AgentError(
+      'artifact_missing',
+      `the downloaded ${artifact.name} was removed before it could be verified: try again`,
+    );
+  }
+  const output = await (handle === null ? installedVersion(params) : runtime.verifyArtifact(handle, signal));
+  if (output) params.learn({ trialOutput: output.slice(0, LONGEST_TRIAL_OUTPUT) });
+  return handle;
+}
+
+/** The old binary may have been given a new label. A halted chain does not wait for the answer. */
+async function installedVersion({
+  runtime,
+  artifact: { versionArgs },
+  purpose,
+  signal,
+}: ActionParams): Promise<string | null> {
+  return versionArgs && purpose !== 'fork' ? (runtime.installedOutput?.(versionArgs, signal) ?? null) : null;
 }

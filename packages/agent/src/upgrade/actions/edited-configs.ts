@@ -77,6 +77,17 @@ export async function isConfigInPlace(
   return change !== null && isSameContent(change.before, change.after);
 }
 
+/** What no longer is as the upgrade wrote it. Some clients, such as Osmosis, reset keys at every start. */
+export async function rewrittenConfigs({ runtime, configFiles }: ActionParams): Promise<string[]> {
+  const found = configFiles.map(async ({ path, checksum, edit, restoreFrom }) => {
+    if (restoreFrom !== undefined) return [];
+    if (edit === undefined) return (await runtime.isConfigWritten(path, checksum)) ? [] : [path];
+    return ((await plannedEdit(runtime, path, edit)).edited?.keys ?? []).map((key) => `${keyText(key)} in ${path}`);
+  });
+  // A file that cannot be read must not undo a good start.
+  return (await Promise.all(found.map((one) => one.catch(() => [])))).flat();
+}
+
 /** Edits the files as they are now, so that changes made during the download are kept. */
 export async function writeEdits({ runtime, configFiles, backupDir }: ActionParams): Promise<void> {
   const changes = await Promise.all(

@@ -2,6 +2,7 @@ import { AgentError } from '../../errors/agent-error.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
 import { requireRestartable, stopService, whyStaysDown } from '../../lifecycle/stop-service.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
+import { rewrittenConfigs } from './edited-configs.ts';
 import { LOCK_WAIT_MS, lockInstaller, requireStopConditions, waitOutStop } from './stop-conditions.ts';
 import { requireWantedChecksum } from './wanted-checksum.ts';
 
@@ -20,7 +21,10 @@ export const startNode: UpgradeAction = {
     const mayHaveRun = await wasInterruptedAfterLaunch(params);
     // A node that is still activating goes on to the health check, which knows how long its migration may take.
     const result = await startService(params.service, { ...params, wanted: requireWantedChecksum(params) });
-    params.learn({ wasStarted: result !== 'left_down' || mayHaveRun });
+    params.learn({
+      wasStarted: result !== 'left_down' || mayHaveRun,
+      rewrittenConfigs: await rewrittenConfigs(params),
+    });
     // Files that stay are removed before the next download, and must not undo a good start.
     await params.runtime.removeReplaced?.().catch(() => undefined);
   },

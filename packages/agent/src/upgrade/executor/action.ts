@@ -12,6 +12,7 @@ import type { StartBudgets } from '../../lifecycle/watch-node.ts';
 import type { ComponentProbes } from '../../probes/component-probes.ts';
 import type { RuntimeAdapter, RuntimeStatus, WantedArtifact } from '../../runtime/contract/runtime-adapter.ts';
 import type { NodeMove } from '../../state/node-move.ts';
+import type { AttemptProgress } from './attempt-progress.ts';
 
 /** A config that was edited on the host since the agent last wrote it, or that the agent never wrote. */
 export interface ConfigDrift {
@@ -117,12 +118,12 @@ export interface ActionParams {
    */
   readonly inDoubt: boolean;
   /** Keeps what an action learned in the attempt's record, written with the action's result. */
-  readonly learn: (learned: Pick<ActionParams, 'installedChecksum'> | { readonly wasStarted: boolean }) => void;
+  readonly learn: (
+    learned: Partial<Pick<AttemptProgress, 'installedChecksum' | 'trialOutput' | 'wasStarted' | 'rewrittenConfigs'>>,
+  ) => void;
   /** Aborts at the action's timeout. */
   readonly signal: AbortSignal;
   readonly onProgress: (progressPct: number, note: string) => void;
-  /** Gets what the new binary printed in its trial run. */
-  readonly onTrialOutput?: (text: string) => void;
   /** Adds a fact about the undo to the attempt's error message. */
   readonly noteUndo?: (note: string) => void;
 }

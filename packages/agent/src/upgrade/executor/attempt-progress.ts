@@ -8,8 +8,12 @@ export interface AttemptProgress {
   steps: StepEntry[];
   /** What `acquire_artifact` learned. */
   installedChecksum: string | null;
+  /** The start of what the new binary printed in its trial run. */
+  trialOutput?: string;
   /** `start_node` has run the new release. */
   wasStarted?: boolean;
+  /** The keys and files that the node changed again at that start. */
+  rewrittenConfigs?: string[];
   /** The reason for the undo; null while the attempt goes forward. */
   failure: AttemptFailure | null;
   /** A full or read-only disk made a step of the undo fail. It is tried again once the disk is writable. */

@@ -35,7 +35,7 @@ export async function resultOf(
   now: number,
 ): Promise<CommandResult> {
   const status = await runtime.status().catch(unknownIfUnreadable);
-  const { failure, steps } = record.progress;
+  const { failure, steps, trialOutput = '', rewrittenConfigs = [] } = record.progress;
   return create(CommandResultSchema, {
     commandId: reported.commandId,
     attemptId: record.attemptId,
@@ -53,6 +53,8 @@ export async function resultOf(
       durationMs: asUint32(durationMs),
       errorMessage: errorMessage ?? '',
     })),
+    trialOutput,
+    rewrittenConfigs,
     logTail: record.logTail,
     locallyUndoneAttemptId: record.undoes ?? '',
     configDrifts: (record.configDrifts ?? []).map((drift) => ({ ...drift, diff: [...drift.diff] })),

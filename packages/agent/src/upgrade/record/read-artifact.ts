@@ -1,3 +1,4 @@
+import { RECOGNITIONS } from '@hoodcloud/contracts/presets/recognitions';
 import {
   type Artifact,
   ArtifactKind,
@@ -57,6 +58,7 @@ export function readArtifact(payload: UpgradePayload): WantedArtifact {
     ...(policy?.required && { signedBy: policy.publicKeys }),
     ...(policy?.required && policy.threshold > 1 && { signatureThreshold: policy.threshold }),
     ...(dryStart && { dryStart: readDryStart(dryStart) }),
+    ...readVersionArgs(payload),
     ...(payload.driftPolicy === DriftPolicy.OVERWRITE && { overwritesEdits: true }),
     ...(isImage && { definition: readDefinitionChange(payload) }),
     ...readLayout(artifact),
@@ -117,6 +119,12 @@ function readFile(field: string, file: ReleaseFile, hasArchive: boolean): Wanted
     member: readMember(`${field}.member`, member),
     ...(signature && { signature: readSignature(`${field}.signature`, signature) }),
   };
+}
+
+/** A client with a `go_module` prints a constant that lags behind its tags, and would contradict a good release. */
+function readVersionArgs({ preset }: UpgradePayload): Pick<WantedArtifact, 'versionArgs'> {
+  const { args, go_module } = RECOGNITIONS.find((one) => one.preset === preset)?.version ?? {};
+  return args && !go_module ? { versionArgs: args } : {};
 }
 
 function readDryStart({ args, timeoutMs }: DryStart): NonNullable<WantedArtifact['dryStart']> {

@@ -31,7 +31,6 @@ import type { StagedCommand, StagedCommands } from './staged-commands.ts';
 
 /** Long enough for the observation of a batch. After a longer wait the upgrade downloads the release again. */
 const PREFETCH_KEPT_MS = 6 * 3_600_000;
-const LONGEST_TRIAL_OUTPUT = 2_000;
 
 /** A STAGE or UNSTAGE that passed its checks. */
 export type StageCommand = Omit<AttemptCommand, 'undoes'> & { readonly due?: AbortSignal };
@@ -116,15 +115,7 @@ export class Staging {
     const record = await withCosmovisorFork(begun, { ...order, stagedFork: renewed?.cosmovisor ?? null });
     // A probe that fails at a renewal must not disarm a fork.
     const atRenewal = renewed && { purpose: request.purpose };
-    let trialOutput = renewed?.trialOutput ?? '';
-    const onTrialOutput = (text: string): void => {
-      trialOutput = text.slice(0, LONGEST_TRIAL_OUTPUT);
-    };
-    const params = {
-      ...(await paramsOfAttempt(this.#environment, component, record, request)),
-      ...atRenewal,
-      onTrialOutput,
-    };
+    const params = { ...(await paramsOfAttempt(this.#environment, component, record, request)), ...atRenewal };
     const { faultPoint, now } = this.#environment;
     const onProgress = (progress: ExecutionProgress): void => this.#onProgress(commandId, attemptId, progress);
     const outcome = await execute({
@@ -136,7 +127,7 @@ export class Staging {
       faultPoint,
       now,
     });
-    const { failure, installedChecksum } = record.progress;
+    const { failure, installedChecksum, trialOutput = renewed?.trialOutput ?? '' } = record.progress;
     if (outcome !== 'completed' || installedChecksum === null) {
       if (renewed?.cosmovisor) await this.#discard(renewed, component);
       const why = failure ?? describeError(new Error('the downloaded artifact has no checksum'));

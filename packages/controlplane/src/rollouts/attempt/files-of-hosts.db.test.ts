@@ -1,5 +1,6 @@
 import { create, toJson } from '@bufbuild/protobuf';
 import { chainRuntimeSchema } from '@hoodcloud/contracts/files/chain-runtime';
+import { nodeMessagesOf } from '@hoodcloud/contracts/http/view-text';
 import { type CommandResult, CommandResultSchema, LinkPolicy, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
@@ -13,6 +14,7 @@ import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { listRolloutNodes } from '../read/rollout-node-read-model.ts';
 import { loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { markNodeUpgradeFailed } from './mark-node-failed.ts';
+import { markNodeUpgradeSucceeded } from './node-upgrade-steps.ts';
 
 let database: MigratedDatabase;
 beforeAll(async () => {
@@ -143,4 +145,18 @@ it('an edit that was overwritten by policy is an event of the node', async () =>
     .execute();
   const data = { path: '/etc/node/app.toml', places: '3', attempt_id: attemptIdOf(ref) };
   expect(events).toEqual([{ data, actor: 'system:agent' }]);
+});
+
+it.each([
+  [{ trialOutput: 'v18.1.0\n' }, /passed\. Warning: the binary says that it is v18\.1\.0, not v/],
+  [{ rewrittenConfigs: ['a.b in /app.toml'] }, /passed\. Warning: the node overwrote a\.b in \/app\.toml/],
+  [{ trialOutput: 'HEAD-3f9a1c07\n' }, /passed\.$/],
+])('a node that succeeds with %j says %s', async (result, said) => {
+  const { ref } = await attempt({});
+  await ends(ref, 'completed', { installedChecksum: checksumOf('b'), ...result });
+  await updateNodeBinaryVersion(database.db, ref);
+  await markNodeUpgradeSucceeded(database.db, { rolloutId: ref.rolloutId, refs: [ref] });
+  const chains = { maxBlockIntervalMs: async () => null, trustRules: async () => null };
+  const { items } = await listRolloutNodes(database.db, chains, ref.rolloutId, { limit: 1 });
+  expect(items.map(nodeMessagesOf)).toEqual([expect.stringMatching(said)]);
 });

@@ -1,9 +1,10 @@
+import { upgradeWarning } from '@hoodcloud/domain/attempt/upgrade-warning';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
 import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';
-import { findCommand, findCommands, whyLeftDown } from '../../commands/attempt-commands.ts';
+import { findCommand, findCommands, resultOf, whyLeftDown } from '../../commands/attempt-commands.ts';
 import type { QueuedCommand } from '../../commands/command-store.ts';
 import { type Db, databaseNow, inTransaction } from '../../db/database.ts';
 import { appendEvent, nodeSubject } from '../../events/append-event.ts';
@@ -46,6 +47,17 @@ async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise
     return outcome ?? reason('health_passed');
   };
   return new Map(attempts.map((attempt) => [attempt.row.node_id, reasonOf(attempt)]));
+}
+
+/** @param reasons by node id */
+async function addWarnings(tx: Db, { rolloutId, refs }: Attempts, reasons: Map<string, Reason>): Promise<void> {
+  const { target_version: version } = await readRollout(tx, rolloutId);
+  const commands = await findCommands(tx, refs, 'UPGRADE');
+  for (const [nodeId, { code, params }] of reasons) {
+    const result = resultOf(commands.get(nodeId) ?? null);
+    const warning = result && upgradeWarning(result, version);
+    if (warning) reasons.set(nodeId, reason(code, { ...params, warning }));
+  }
 }
 
 /**
@@ -171,7 +183,9 @@ export async function markNodeUpgradeSucceeded(db: Db, attempts: Attempts): Prom
           ? ({ to: 'succeeded', facts: { duration_ms } } as const)
           : ({ to: 'rolled_back' } as const);
       const change = { rolloutId, from: 'validating', phase: 'COMPLETED', actor: ACTOR, ...end } as const;
-      await transitionRolloutNodes(tx, change, await healthCheckReasons(tx, alike));
+      const reasons = await healthCheckReasons(tx, alike);
+      if (end.to === 'succeeded') await addWarnings(tx, { rolloutId, refs }, reasons);
+      await transitionRolloutNodes(tx, change, reasons);
     }
     await wakeRolloutWithOthers(tx, rolloutId);
   });

@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import type Docker from 'dockerode';
 import type { CommandEnd } from '../../../host/run-command.ts';
-import { DEFAULT_DRY_START, dryStartError } from '../../artifacts/dry-start.ts';
+import { dryStartError, trialCall } from '../../artifacts/dry-start.ts';
 import type { WantedArtifact } from '../../contract/runtime-adapter.ts';
 import { commandOf, inlineScript, withoutLaunchers, wordsOf } from '../api/command-line.ts';
 import type { ContainerFiles } from '../api/container-files.ts';
@@ -65,6 +65,7 @@ export class ImageTrial {
   /**
    * An image may need its mounts even to print its version, so a failure counts only when the node's current image does
    * not fail in the same way.
+   * @returns what it printed; null unless it exited with 0
    * @throws RuntimeError `not_executable` | `dry_start_failed`
    */
   async require(
@@ -72,20 +73,20 @@ export class ImageTrial {
       readonly node: ContainerView;
       readonly present: TrialSubject;
       readonly next: TrialSubject;
-      readonly wanted: WantedArtifact['dryStart'];
+      readonly artifact: WantedArtifact;
     },
     signal: AbortSignal,
-    onOutput?: (text: string) => void,
-  ): Promise<void> {
-    const { node, present, next, wanted = null } = trial;
+  ): Promise<string | null> {
+    const { node, present, next, artifact } = trial;
+    const wanted = artifact.dryStart ?? null;
+    const call = trialCall({ ...artifact, wanted });
     const { create } = cloneOf({ container: node, oldImage: present.image, image: next.image.Id });
-    const answer = await this.#run(create, next, wanted ?? DEFAULT_DRY_START, signal);
-    if (answer.code === 0) onOutput?.(answer.output);
+    const answer = await this.#run(create, next, call, signal);
     const error = dryStartError(answer, wanted);
-    if (error === null) return;
+    if (error === null) return answer.code === 0 ? answer.output : null;
     if (answer.killedBy === null || answer.timedOut) {
-      const control = await this.#run(create, present, wanted ?? DEFAULT_DRY_START, signal);
-      if (control.code === answer.code && dryStartError(control, wanted)?.code === error.code) return;
+      const control = await this.#run(create, present, call, signal);
+      if (control.code === answer.code && dryStartError(control, wanted)?.code === error.code) return null;
     }
     throw error;
   }

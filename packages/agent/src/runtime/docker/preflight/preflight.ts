@@ -56,18 +56,17 @@ export class Preflight {
     handle: ArtifactHandle,
     image: ImageView,
     signal: AbortSignal,
-    onOutput?: (text: string) => void,
-  ): Promise<void> {
+  ): Promise<string | null> {
     const { engine, swap } = this.#parts;
     const { container } = node;
     await this.#requireFilesKept(node, handle);
-    if (await this.#isRollback(handle, image)) return swap.rehearse(node, handle.location, async () => undefined);
+    if (await this.#isRollback(handle, image)) return swap.rehearse(node, handle.location, async () => null);
     const next = await swap.rehearse(node, handle.location, async (placeholder) => {
       await requireSameSetUp(engine, node, { container: placeholder, image });
       return trialSubject(image, commandWith(container, node.image, image), new ContainerFiles(engine, placeholder));
     });
     const present = await trialSubject(node.image, commandOf(container.Config), new ContainerFiles(engine, container));
-    await this.#trial.require({ node: container, present, next, wanted: handle.artifact.dryStart }, signal, onOutput);
+    return this.#trial.require({ node: container, present, next, artifact: handle.artifact }, signal);
   }
 
   /** The notes on the files outside the container's mounts. They never block a rollback. */

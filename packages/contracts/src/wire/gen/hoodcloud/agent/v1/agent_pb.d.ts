@@ -3051,11 +3051,18 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   unmanagedConfigs: string[];
 
   /**
-   * Of a STAGE: the start of what the new binary printed in a trial run that exited with 0.
+   * The start of what the new binary printed in a trial run that exited with 0. Before 0.4.0, only of a STAGE.
    *
    * @generated from field: string trial_output = 19;
    */
   trialOutput: string;
+
+  /**
+   * What the upgrade wrote and the node has changed again as it started: `KEY in PATH`, or the path of a whole file.
+   *
+   * @generated from field: repeated string rewritten_configs = 20;
+   */
+  rewrittenConfigs: string[];
 
   /**
    * For a rollback that an operator ran on the host: the attempt to before which it returns.
