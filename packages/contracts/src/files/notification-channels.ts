@@ -14,8 +14,8 @@ const filter = {
     .describe(
       'The event kinds to send, or `all`. By default: a rollout starts, pauses, waits for ' +
         'approval, completes or fails; a rollback starts or completes; a critical incident opens. ' +
-        'Chats and email also receive new, passed, canceled and missed upgrades, reminders and failing sources. ' +
-        'Discord and Telegram also report that a critical incident is resolved.',
+        'Chats and email also receive warning incidents, and new, passed, canceled and missed upgrades. ' +
+        'Whatever is listed, they receive the end of each incident whose opening they receive.',
     ),
   chains: z
     .array(z.string().min(1))
@@ -52,6 +52,8 @@ const hook = {
 const httpUrl = z.url({ protocol: /^https?$/, error: 'must be an http or https URL' });
 const delayedBeyond = z.number().int().min(1).max(60_000);
 
+const SEND_RESOLVED = 'Sends `incident_resolved` for each incident whose opening is sent.';
+
 const webhookSchema = z.strictObject({
   type: z.literal('webhook').describe('Posts each event as signed JSON.'),
   ...filter,
@@ -60,6 +62,7 @@ const webhookSchema = z.strictObject({
   secret: secretSource(
     'Where to read the signing key, which is `whsec_` and 24 to 64 bytes in base64 (Standard Webhooks).',
   ),
+  send_resolved: z.boolean().optional().describe(`${SEND_RESOLVED} Off if omitted.`),
   max_per_minute: delayedBeyond
     .optional()
     .describe('The maximum number of messages per minute. The rest are delayed, not dropped. Default: no limit.'),

@@ -1,5 +1,4 @@
 import { messageIdOf } from '@hoodcloud/contracts/events/event-message';
-import type { ChannelConfig } from '@hoodcloud/contracts/files/notification-channels';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import type { Database } from '../db/database.ts';
@@ -7,9 +6,10 @@ import { moveCursor, readCursor } from '../events/event-cursor.ts';
 import { listEvents } from '../events/event-read-model.ts';
 import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
 import type { Logger, Reconciler } from '../feature/feature.ts';
-import { filterOf, wants } from './channel-filter.ts';
+import { isForPeople, wants } from './channel-filter.ts';
 import {
   buryEvents,
+  type ChannelRules,
   type ChannelState,
   cursorOf,
   noteDelivered,
@@ -39,7 +39,7 @@ export interface DispatchParts {
  * channel has its own loop, so an outage delays no other channel. Delivery is at least once: after a crash, a message
  * may be sent again with the same ID.
  */
-export function channelDispatch(parts: DispatchParts, config: ChannelConfig, channel: NotificationChannel): Reconciler {
+export function channelDispatch(parts: DispatchParts, config: ChannelRules, channel: NotificationChannel): Reconciler {
   return {
     name: `notify-${config.name}`,
     intervalMs: INTERVAL_MS,
@@ -56,7 +56,7 @@ export function channelDispatch(parts: DispatchParts, config: ChannelConfig, cha
 /** @returns how far the cursor advanced; 0 when the channel has to wait */
 async function sendNext(
   parts: DispatchParts,
-  config: ChannelConfig,
+  config: ChannelRules,
   channel: NotificationChannel,
   state: ChannelState,
 ): Promise<number> {
@@ -64,8 +64,8 @@ async function sendNext(
   const left = (config.max_per_minute ?? Number.POSITIVE_INFINITY) - state.sentInMinute;
   if (left <= 0) return 0;
   const after = await readCursor(db, cursorOf(config.name));
-  const { items } = await listEvents(db, { after, limit: summarizes(config) ? PAGE.summarized : PAGE.single });
-  const wanted = items.filter((event) => wants(filterOf(config), event));
+  const { items } = await listEvents(db, { after, limit: isForPeople(config) ? PAGE.summarized : PAGE.single });
+  const wanted = items.filter((event) => wants(config, event));
   if (wanted.length === 0) {
     const last = items.at(-1);
     if (last) await moveCursor(db, cursorOf(config.name), last.seq);
@@ -84,15 +84,10 @@ async function sendNext(
   return wanted.length;
 }
 
-/** Programs need every event by itself. */
-function summarizes({ type }: ChannelConfig): boolean {
-  return type !== 'webhook' && type !== 'pagerduty';
-}
-
 /** One event per message. For people, the last message within the rate limit summarizes the rest. */
-function messagesOf(config: ChannelConfig, wanted: readonly EventView[], left: number): (readonly EventView[])[] {
+function messagesOf(config: ChannelRules, wanted: readonly EventView[], left: number): (readonly EventView[])[] {
   if (wanted.length <= left) return wanted.map((event) => [event]);
-  if (!summarizes(config)) return wanted.slice(0, left).map((event) => [event]);
+  if (!isForPeople(config)) return wanted.slice(0, left).map((event) => [event]);
   return [...wanted.slice(0, left - 1).map((event) => [event]), wanted.slice(left - 1)];
 }
 
@@ -106,7 +101,7 @@ function messageOf(events: readonly EventView[]): NotificationMessage {
 
 async function handleFailure(
   { db, log }: DispatchParts,
-  config: ChannelConfig,
+  config: ChannelRules,
   attemptsBefore: number,
   events: readonly EventView[],
   error: unknown,

@@ -1,8 +1,9 @@
 import { EVENT_KINDS, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/common/event-kinds';
 import type { EventView } from '@hoodcloud/contracts/http/events';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { pausedEvent } from '../testing/notifications/paused-event.ts';
-import { filterOf, wants } from './channel-filter.ts';
+import { wants } from './channel-filter.ts';
 
 const paused = pausedEvent({});
 
@@ -11,15 +12,17 @@ describe('without a filter', () => {
     '%s is told as the specification says ("Notification Events", waiting for approval, incidents)',
     (kind) => {
       const reported: readonly string[] = NOTIFICATION_EVENTS;
-      expect(wants({ min_severity: 'info' }, { ...paused, kind, severity: 'critical' })).toBe(reported.includes(kind));
+      expect(wants({ type: 'webhook', min_severity: 'info' }, { ...paused, kind, severity: 'critical' })).toBe(
+        reported.includes(kind),
+      );
     },
   );
 });
 
-it('sends only critical incidents unless incidents are listed', () => {
+it('sends a webhook only critical incidents unless incidents are listed', () => {
   const opened = { ...paused, kind: 'incident_opened' } as const;
-  expect(wants({ min_severity: 'info' }, opened)).toBe(false);
-  expect(wants({ min_severity: 'info', events: ['incident_opened'] }, opened)).toBe(true);
+  expect(wants({ type: 'webhook', min_severity: 'info' }, opened)).toBe(false);
+  expect(wants({ type: 'webhook', min_severity: 'info', events: ['incident_opened'] }, opened)).toBe(true);
 });
 
 it('sends every kind of event when the filter is "all"', () => {
@@ -68,8 +71,60 @@ it('weighs the resolution of an incident as the incident', () => {
 });
 
 it.each(['incident_acknowledged', 'incident_resolved'])('a pager gets %s only for its own incidents', (kind) => {
-  const pager = filterOf({ type: 'pagerduty', min_severity: 'critical' });
+  const pager = { type: 'pagerduty', min_severity: 'critical' };
   const gets = (data: object) => wants(pager, { kind, severity: 'info', data });
   expect([gets({ incident_severity: 'critical' }), gets({ incident_severity: 'warning' })]).toEqual([true, false]);
   expect(gets({}), 'an event of release 0.1.0, which names no severity').toBe(true);
+});
+
+const PEOPLE = ['slack', 'discord', 'telegram', 'email'];
+function incident(severity, category = 'version_drift', end = {}) {
+  const data = { category, incident_severity: severity, ...end };
+  return {
+    opened: { ...paused, kind: 'incident_opened', severity, data: { category } },
+    resolved: { ...paused, kind: 'incident_resolved', severity: 'info', data },
+  };
+}
+
+it.each(PEOPLE)('%s gets warning incidents by default', (type) => {
+  const gets = (severity) => wants({ type, min_severity: 'info' }, incident(severity).opened);
+  expect(['info', 'warning', 'critical'].map(gets)).toEqual([false, true, true]);
+});
+
+it('a channel gets the end of exactly those incidents whose opening it gets', () => {
+  const severities = fc.constantFrom('info', 'warning', 'critical');
+  const configs = fc.record({
+    type: fc.constantFrom(...PEOPLE, 'pagerduty', 'webhook'),
+    send_resolved: fc.constant(true),
+    events: fc.constantFrom(undefined, 'all', ['incident_opened'], ['rollout_failed']),
+    chains: fc.constantFrom(undefined, ['testchain'], ['other']),
+    min_severity: severities,
+  });
+  const categories = fc.constantFrom('version_drift', 'upgrade_not_ready');
+  fc.assert(
+    fc.property(configs, severities, categories, (config, severity, category) => {
+      const { opened, resolved } = incident(severity, category);
+      expect(wants(config, resolved)).toBe(wants(config, opened));
+    }),
+    { seed: 1, numRuns: 3000 },
+  );
+});
+
+it.each([{}, { events: ['incident_opened'] }, { events: 'all', min_severity: 'critical' }])(
+  'a webhook without send_resolved gets no kind of event that earlier releases did not send it: %j',
+  (settings) => {
+    const filter = { type: 'webhook', min_severity: 'info', ...settings };
+    expect(wants(filter, incident('critical').resolved)).toBe(false);
+  },
+);
+
+it('reports a replaced incident, except to people who get the next reminder instead', () => {
+  const gets = (type, category) =>
+    wants(
+      { type, min_severity: 'info', send_resolved: true },
+      incident('critical', category, { replaced_by: paused.subject_id }).resolved,
+    );
+  const types = ['slack', 'pagerduty', 'webhook'];
+  expect(types.map((type) => gets(type, 'upgrade_not_ready'))).toEqual([false, true, true]);
+  expect(types.map((type) => gets(type, 'version_drift'))).toEqual([true, true, true]);
 });

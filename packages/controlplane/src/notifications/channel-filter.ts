@@ -1,66 +1,61 @@
 import { type EventKind, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/common/event-kinds';
-import type { ChannelConfig, SlackConfig } from '@hoodcloud/contracts/files/notification-channels';
+import type { ChannelConfig, WebhookConfig } from '@hoodcloud/contracts/files/notification-channels';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import { calendarNews, isCalendarIncident } from './message/calendar-news.ts';
+import { WEIGHT } from './message/notification-text.ts';
 
-export interface ChannelFilter extends Pick<SlackConfig, 'events' | 'chains' | 'min_severity'> {
-  readonly type?: ChannelConfig['type'];
-  /** The severity is the incident's, so that a pager hears of the end of whatever it was told, and of nothing else. */
-  readonly follows_incidents?: boolean;
+export interface ChannelFilter extends Pick<WebhookConfig, 'events' | 'chains' | 'min_severity' | 'send_resolved'> {
+  readonly type: ChannelConfig['type'];
 }
 
-/** A pager has no choice of events. */
-export function filterOf(config: ChannelConfig): ChannelFilter {
-  if (config.type !== 'pagerduty') return config;
-  return {
-    ...config,
-    events: ['incident_opened', 'incident_acknowledged', 'incident_resolved'],
-    follows_incidents: true,
-  };
-}
-
-const WEIGHT = { info: 0, warning: 1, critical: 2 } as const;
+type FilteredEvent = Pick<EventView, 'kind' | 'severity' | 'chain_profile_id' | 'data'>;
 
 /** Whether an event passes a channel's filter. An event without a chain never passes a chain filter. */
-export function wants(filter: ChannelFilter, event: EventView): boolean {
-  const { type, events, chains, min_severity, follows_incidents } = filter;
-  if (events === undefined ? !isUsual(type, event) : events !== 'all' && !events.includes(event.kind)) return false;
+export function wants(filter: ChannelFilter, event: FilteredEvent): boolean {
+  const { events, chains, min_severity } = filter;
   if (chains && (event.chain_profile_id === null || !chains.includes(event.chain_profile_id))) return false;
-  // Events of release 0.1.0 do not name the incident's severity.
-  if (follows_incidents && event.kind !== 'incident_opened' && !event.data.incident_severity) return true;
-  return WEIGHT[follows_incidents || isForPeople(type) ? severityOf(event) : event.severity] >= WEIGHT[min_severity];
+  if (event.kind === 'incident_resolved' && owesEnd(filter, event)) return true;
+  if (events === undefined ? !isUsual(filter, event) : events !== 'all' && !events.includes(event.kind)) return false;
+  return WEIGHT[followsIncidents(filter) ? severityOf(event) : event.severity] >= WEIGHT[min_severity];
 }
 
 /** The kinds of which a channel that lists no events receives some or all. */
-export function usualKinds(type: ChannelFilter['type']): EventKind[] {
+export function usualKinds(filter: ChannelFilter): EventKind[] {
+  if (filter.type === 'pagerduty') return ['incident_opened', 'incident_acknowledged', 'incident_resolved'];
   return [
     ...NOTIFICATION_EVENTS,
-    ...(isForPeople(type) ? (['incident_resolved', 'upcoming_upgrade_changed'] as const) : []),
+    ...(followsIncidents(filter) ? (['incident_resolved'] as const) : []),
+    ...(isForPeople(filter) ? (['upcoming_upgrade_changed'] as const) : []),
   ];
 }
 
-function isForPeople(type: ChannelFilter['type']): boolean {
-  return type !== undefined && type !== 'webhook' && type !== 'pagerduty';
+/** Whether people read the channel. The others are read by programs, which need every event by itself. */
+export function isForPeople({ type }: ChannelFilter): boolean {
+  return type !== 'webhook' && type !== 'pagerduty';
 }
 
-/** The default filter. The channel types of release 0.1.0 receive nothing more of what happened then. */
-function isUsual(type: ChannelFilter['type'], event: EventView): boolean {
-  if (!usualKinds(type).includes(event.kind)) return false;
-  const critical = severityOf(event) === 'critical';
-  switch (event.kind) {
-    case 'incident_opened':
-      return critical || (isForPeople(type) && isCalendarIncident(event));
-    case 'incident_resolved':
-      if (event.data.replaced_by !== undefined) return false;
-      return isCalendarIncident(event) || (critical && (type === 'discord' || type === 'telegram'));
-    case 'upcoming_upgrade_changed':
-      return calendarNews(event) !== null;
-    default:
-      return true;
-  }
+/** A webhook has to opt in, because a receiver written for an earlier release may take every message for an alarm. */
+function followsIncidents({ type, send_resolved = false }: ChannelFilter): boolean {
+  return type !== 'webhook' || send_resolved;
 }
 
-/** The end of an incident matters to those who heard of its beginning. */
-function severityOf({ severity, data }: EventView): EventView['severity'] {
-  return (data.incident_severity as EventView['severity'] | undefined) ?? severity;
+/** A channel that receives the opening of an incident receives its end, whichever events it lists. */
+function owesEnd(filter: ChannelFilter, end: FilteredEvent): boolean {
+  // The next reminder is of the same chain and no less severe, so people have just read it, and will read of its end.
+  if (isForPeople(filter) && isCalendarIncident(end) && end.data.replaced_by !== undefined) return false;
+  return followsIncidents(filter) && wants(filter, { ...end, kind: 'incident_opened', severity: severityOf(end) });
+}
+
+/** The default filter, without the ends of incidents. */
+function isUsual(filter: ChannelFilter, event: FilteredEvent): boolean {
+  if (event.kind === 'incident_resolved' || !usualKinds(filter).includes(event.kind)) return false;
+  if (event.kind === 'upcoming_upgrade_changed') return calendarNews(event) !== null;
+  if (event.kind !== 'incident_opened' || filter.type === 'pagerduty') return true;
+  return isForPeople(filter) ? event.severity !== 'info' || isCalendarIncident(event) : event.severity === 'critical';
+}
+
+/** A change to an incident weighs as much as the incident. Release 0.1.0 did not record that, so assume the worst. */
+function severityOf({ kind, severity, data }: FilteredEvent): EventView['severity'] {
+  if (kind !== 'incident_acknowledged' && kind !== 'incident_resolved') return severity;
+  return (data.incident_severity as EventView['severity'] | undefined) ?? 'critical';
 }

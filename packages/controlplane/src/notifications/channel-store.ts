@@ -3,7 +3,29 @@ import { sql } from 'kysely';
 import { type Database, type Db, json } from '../db/database.ts';
 import { moveCursor } from '../events/event-cursor.ts';
 import { newestSeq } from '../events/event-read-model.ts';
-import { filterOf } from './channel-filter.ts';
+import type { ChannelFilter } from './channel-filter.ts';
+
+/** What a channel receives, and how fast. It holds no address and no secret. */
+export interface ChannelRules extends ChannelFilter, Pick<ChannelConfig, 'name' | 'max_attempts' | 'max_per_minute'> {}
+
+/** The columns that store a channel's rules. Earlier releases read them too, and need the nulls. */
+function columnsOf(rules: ChannelRules) {
+  const {
+    type,
+    events = null,
+    chains = null,
+    min_severity,
+    send_resolved,
+    max_attempts,
+    max_per_minute = null,
+  } = rules;
+  return { type, filter: json({ events, chains, min_severity, send_resolved, max_attempts, max_per_minute }) };
+}
+
+export function rulesOf({ name, type, filter }: { name: string; type: string; filter: unknown }): ChannelRules {
+  const given = Object.entries(filter as object).filter(([, value]) => value !== null);
+  return { ...Object.fromEntries(given), name, type } as ChannelRules;
+}
 
 /** The name of a channel's event cursor. */
 export function cursorOf(channel: string): string {
@@ -27,10 +49,8 @@ export async function registerChannels(db: Database, configs: readonly ChannelCo
 }
 
 async function registerChannel(tx: Db, config: ChannelConfig): Promise<void> {
-  const { name, type, max_per_minute = null } = config;
-  const { events = null, chains = null, min_severity, follows_incidents } = filterOf(config);
-  const filter = json({ events, chains, min_severity, follows_incidents, max_per_minute });
-  const settings = { type, filter, configured: true };
+  const { name } = config;
+  const settings = { ...columnsOf(config), configured: true };
   const known = await tx.updateTable('notification_channels').set(settings).where('name', '=', name).executeTakeFirst();
   if (known.numUpdatedRows > 0) return;
   await tx

@@ -13,8 +13,8 @@ import { listEvents } from '../events/event-read-model.ts';
 import { newestFirst } from '../http/page-cursor.ts';
 import { orNotFound } from '../http/problem-error.ts';
 import { shownColumns, timestamp, timestampOrNull } from '../http/views.ts';
-import { type ChannelFilter, usualKinds, wants } from './channel-filter.ts';
-import { cursorOf } from './channel-store.ts';
+import { usualKinds, wants } from './channel-filter.ts';
+import { cursorOf, rulesOf } from './channel-store.ts';
 
 /** The maximum number of events scanned to count a channel's backlog. */
 const LOOK_AHEAD = 1000;
@@ -46,24 +46,16 @@ function selectChannels(db: Db) {
 }
 
 type ChannelRow = Awaited<ReturnType<ReturnType<typeof selectChannels>['executeTakeFirstOrThrow']>>;
-interface StoredFilter {
-  readonly events: 'all' | EventKind[] | null;
-  readonly chains: string[] | null;
-  readonly min_severity: ChannelFilter['min_severity'];
-  readonly follows_incidents?: boolean;
-  readonly max_per_minute: number | null;
-}
 
 async function channelView(db: Db, row: ChannelRow): Promise<NotificationChannelView> {
-  const { events, chains, min_severity, follows_incidents = false, max_per_minute } = row.filter as StoredFilter;
+  const filter = rulesOf(row);
+  const { type, events, chains = null, min_severity, max_per_minute = null } = filter;
   const { items } = await listEvents(db, { after: await readCursor(db, cursorOf(row.name)), limit: LOOK_AHEAD });
-  const type = row.type as NotificationChannelView['type'];
-  const filter = { type, min_severity, follows_incidents, ...(events && { events }), ...(chains && { chains }) };
   const failing = row.failing_since !== null;
   return {
     name: row.name,
     type,
-    events: events ?? usualKinds(type),
+    events: events ?? usualKinds(filter),
     chains,
     min_severity,
     max_per_minute,

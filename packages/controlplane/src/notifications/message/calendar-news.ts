@@ -4,7 +4,7 @@ import { CALENDAR_INCIDENTS } from '@hoodcloud/contracts/http/incidents';
 import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
 
 /** What a change in the calendar means to people, such as `announced`; null for routine progress. */
-export function calendarNews({ data }: EventView): string | null {
+export function calendarNews({ data }: Pick<EventView, 'data'>): string | null {
   const { from, to, cancel_cause } = data as EventData['upcoming_upgrade_changed'];
   if (from === to) return null;
   // The first poll of a source also finds upgrades that are long past.
@@ -16,6 +16,6 @@ export function calendarNews({ data }: EventView): string | null {
 }
 
 /** Whether the event is about a reminder or a failing source. */
-export function isCalendarIncident({ data }: EventView): boolean {
+export function isCalendarIncident({ data }: Pick<EventView, 'data'>): boolean {
   return CALENDAR_INCIDENTS.some((category) => category === data.category);
 }

@@ -6,7 +6,7 @@ import type { NotificationMessage } from './notification-message.ts';
 
 /** A summary lists this many events and counts the rest. */
 const SUMMARY_LINES = 20;
-const WEIGHT = { info: 0, warning: 1, critical: 2 } as const;
+export const WEIGHT = { info: 0, warning: 1, critical: 2 } as const;
 const MARKS = { info: 'ℹ️', warning: '⚠️', critical: '🚨' } as const;
 
 export interface NotificationText {
@@ -22,7 +22,7 @@ export function notificationText(given: NotificationMessage): NotificationText {
   const message = oneLineIn(given);
   switch (message.kind) {
     case 'event':
-      return eventText(message.event);
+      return eventText(message.event, message.incidentResolved);
     case 'summary':
       return summaryText(message.events);
     case 'test':
@@ -44,10 +44,11 @@ export function incidentHeadline({ chain_profile_id, node_name, data }: EventVie
   return oneLine([!namesChain && chain_profile_id, node_name, data.summary].filter((part) => part).join(': '));
 }
 
-function eventText(event: EventView): NotificationText {
+function eventText(event: EventView, incidentResolved = false): NotificationText {
   const summary = typeof event.data.summary === 'string' ? event.data.summary : '';
   const sentence = event.reason?.sentence ?? '';
   const facts = [
+    incidentResolved && event.kind !== 'incident_resolved' ? 'This incident has been closed since.' : undefined,
     ...(event.kind === 'upcoming_upgrade_changed' ? upgradeFacts(event) : []),
     ...(event.kind === 'incident_resolved'
       ? [resolution(event), summary && `It was: ${summary}`]
@@ -61,7 +62,8 @@ function eventText(event: EventView): NotificationText {
 
 function resolution({ data }: EventView): string {
   const why = data.why ?? data.reason;
-  return typeof why === 'string' ? `Resolved: ${why}` : 'Resolved.';
+  const end = data.replaced_by === undefined ? 'Resolved' : `Replaced by incident ${data.replaced_by}`;
+  return typeof why === 'string' ? `${end}: ${why}` : `${end}.`;
 }
 
 /** Names and titles stay out of the subject, which channels format. */
@@ -80,7 +82,7 @@ function upgradeFacts({ data }: EventView): string[] {
 function summaryText(events: readonly EventView[]): NotificationText {
   const worst = events.toSorted((a, b) => WEIGHT[b.severity] - WEIGHT[a.severity] || a.seq - b.seq);
   const lines = worst.slice(0, SUMMARY_LINES).map((event) => {
-    const detail = event.kind === 'upcoming_upgrade_changed' ? upgradeFacts(event)[0] : event.reason?.sentence;
+    const detail = detailOf(event);
     const why = detail ? `: ${detail}` : '';
     return `- ${event.severity === 'info' ? '' : `[${event.severity}] `}${headline(event)}${why}`;
   });
@@ -94,6 +96,11 @@ function summaryText(events: readonly EventView[]): NotificationText {
       ...(more > 0 ? [`… and ${more} more; use hoodctl to list them all.`] : []),
     ].join('\n'),
   };
+}
+
+function detailOf(event: EventView): string | undefined {
+  if (event.kind === 'incident_resolved' && event.data.summary) return `It was: ${event.data.summary}`;
+  return event.kind === 'upcoming_upgrade_changed' ? upgradeFacts(event)[0] : event.reason?.sentence;
 }
 
 /** "3 rollout started, 1 incident opened" */
@@ -115,6 +122,7 @@ function headline(event: EventView): string {
 function happening(event: EventView): string {
   const { kind, data } = event;
   if (kind === 'upcoming_upgrade_changed') return `upgrade ${calendarNews(event) ?? words(String(data.to))}`;
+  if (kind === 'incident_resolved' && data.replaced_by !== undefined) return 'incident replaced';
   return kind === 'incident_opened' && isCalendarIncident(event) ? words(String(data.category)) : words(kind);
 }
 
