@@ -53,9 +53,11 @@ afterAll(async () => {
 async function configured(): Promise<OpenChannel[]> {
   const here = { allow_http: true, allow_private_addresses: true, type: 'webhook', secret: { env: 'SECRET' } };
   const file = join(api.configDir, 'channels.yaml');
+  const stopped = await HookReceiver.start();
+  await stopped.stop();
   const channels = [
     { ...here, name: 'bot', url: `${receiver.url}?token=hidden-in-the-address` },
-    { ...here, name: 'gone', url: 'http://127.0.0.1:1/?token=hidden-in-the-address', max_attempts: 1 },
+    { ...here, name: 'gone', url: `${stopped.url}?token=hidden-in-the-address`, max_attempts: 1 },
   ];
   await writeFile(file, JSON.stringify({ channels }));
   return openChannels(file, { SECRET });

@@ -14,6 +14,11 @@ export async function addNotifications(
     .values({ channel: name, event_seq: 1, status: 'dead', attempts: 5, last_error: 'the hook was not reached' })
     .returning('id')
     .executeTakeFirstOrThrow();
+  await db
+    .insertInto('notification_channels')
+    .values({ name: 'former', type: 'webhook', filter, configured: false })
+    .execute();
+  add('removeNotificationChannel', { name: 'former' });
   for (const operation of ['testNotificationChannel', 'retryDeadLetters']) add(operation, { name });
   for (const operation of ['getNotificationDelivery', 'retryDeadLetter']) add(operation, { id });
 }

@@ -6,6 +6,7 @@ import type { IdentityView } from '@hoodcloud/contracts/http/scopes';
 import type { Command } from 'commander';
 import { ApiClient } from '../api/api-client.ts';
 import type { Act, CommandIo, GlobalOptions } from '../command/command-io.ts';
+import { pipedLine } from '../command/questions.ts';
 import { UsageError } from '../core/cli-error.ts';
 import { renderPairs } from '../output/table.ts';
 import { normalUrl } from '../session/connection.ts';
@@ -30,20 +31,13 @@ async function login(io: CommandIo, _: readonly string[], flags: GlobalOptions):
   const { env } = io.context;
   const given = flags.url ?? env.HOODCLOUD_URL;
   if (!given) throw new UsageError('No control plane URL was given.', { next: 'hoodctl login --url http://HOST:8080' });
-  const apiKey = flags.apiKey ?? env.HOODCLOUD_API_KEY ?? (await firstLine());
+  const apiKey = flags.apiKey ?? env.HOODCLOUD_API_KEY ?? (await pipedLine());
   if (!apiKey) throw new UsageError('No key was given.', { next: 'hoodctl login --url URL < key.txt' });
   const credentials = { url: normalUrl(given), apiKey };
   await new ApiClient(credentials, io.context).get<Page<RolloutView>>(PATHS.rollouts, { limit: 1 }); // verifies the key
   const path = credentialsPath(env);
   await writeCredentials(path, credentials);
   io.remark(`Logged in to ${credentials.url}; credentials stored in ${path}.`);
-}
-
-async function firstLine(): Promise<string> {
-  if (process.stdin.isTTY) return '';
-  let text = '';
-  for await (const chunk of process.stdin) text += String(chunk);
-  return text.split('\n')[0]?.trim() ?? '';
 }
 
 /** `hoodctl whoami` */

@@ -17,6 +17,8 @@ const BY_CODE: Readonly<Record<string, string>> = {
   incident_not_found: 'hoodctl incident list',
   api_key_not_found: 'hoodctl api-key list',
   manifest_needs_signature: 'commit the manifest to the config directory, or sign it: minisign -Sm FILE',
+  channel_in_file: 'hoodctl notification list',
+  invalid_channel_secret: 'hoodctl notification add --help',
   notification_channel_not_found: 'hoodctl notification list',
   plan_not_found: 'hoodctl plan list',
 };

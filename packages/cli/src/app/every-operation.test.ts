@@ -121,6 +121,8 @@ const COMMANDS: Readonly<Record<string, string>> = {
   deleteUpload: 'upload remove 0a',
   listEvents: 'events',
   listNotificationChannels: 'notification list',
+  putNotificationChannel: 'notification add on-call slack --secret https://hooks.test/a',
+  removeNotificationChannel: 'notification remove on-call',
   testNotificationChannel: 'notification test on-call',
   listNotificationDeliveries: 'notification dead-letters',
   getNotificationDelivery: 'notification test on-call',

@@ -9,7 +9,7 @@ export function canAsk({ context, format }: CommandIo): boolean {
 }
 
 /** The next line that the operator types; null at the end of the input, or if there is nobody to ask. */
-async function ask({ context, format }: CommandIo, question: string): Promise<string | null> {
+export async function ask({ context, format }: CommandIo, question: string): Promise<string | null> {
   const { terminal, interrupted } = context;
   if (!terminal || format !== 'table' || terminal.stdin.readableEnded) return null;
   interrupted.throwIfAborted();
@@ -23,6 +23,14 @@ async function ask({ context, format }: CommandIo, question: string): Promise<st
   lines.close();
   interrupted.throwIfAborted();
   return line?.trim() ?? null;
+}
+
+/** The first line of standard input; empty if that is a terminal. */
+export async function pipedLine(): Promise<string> {
+  if (process.stdin.isTTY) return '';
+  let text = '';
+  for await (const chunk of process.stdin) text += String(chunk);
+  return text.split('\n')[0]?.trim() ?? '';
 }
 
 /** True only for an explicit yes. */

@@ -13,6 +13,7 @@ import type { Act, CommandIo } from '../command/command-io.ts';
 import { CliError, UsageError } from '../core/cli-error.ts';
 import { EXIT } from '../core/exit-code.ts';
 import { renderTable } from '../output/table.ts';
+import { type ChannelFlags, type ChannelType, channelSettings, withChannelFlags } from './channel-flags.ts';
 
 const POLL_MS = 500;
 /** A receiver has 10 s to respond, and the channel may still be sending another message. */
@@ -24,7 +25,15 @@ interface ChannelOption {
 
 /** `hoodctl notification …` */
 export function addNotificationCommands(program: Command, act: Act): void {
-  const notification = program.command('notification').description('inspect notification channels and deliveries');
+  const notification = program.command('notification').description('manage notification channels and deliveries');
+  withChannelFlags(notification.command('add'))
+    .description('add a channel and send it a test message')
+    .action(act<ChannelFlags>(add));
+  notification
+    .command('remove')
+    .argument('<channel>', 'name of the channel')
+    .description('remove a channel, with its secret and dead letters')
+    .action(act(remove));
   notification.command('list').description('list channels and their status').action(act(list));
   notification
     .command('test')
@@ -44,11 +53,21 @@ export function addNotificationCommands(program: Command, act: Act): void {
     .action(act<ChannelOption>(retry));
 }
 
+async function add(io: CommandIo, [name = '', type]: readonly string[], flags: ChannelFlags): Promise<void> {
+  await io.api.put(PATHS.notificationChannel(name), await channelSettings(io, type as ChannelType, flags));
+  io.remark(`Saved the channel ${name}. To change it, run this command again.`);
+  await test(io, [name]);
+}
+
+async function remove(io: CommandIo, [name = '']: readonly string[]): Promise<void> {
+  const channel = await io.api.delete<NotificationChannelView>(PATHS.notificationChannel(name));
+  io.answer(channel, () => `Removed the channel ${name}.\n`);
+}
+
 async function list(io: CommandIo): Promise<void> {
   const { items } = await io.api.get<{ items: NotificationChannelView[] }>(PATHS.notificationChannels);
   io.answer(items, (channels) => renderChannels(channels, io.context.now()));
-  if (items.length === 0)
-    io.remark("No channels found. Configure them in the reconciler's HOODCLOUD_NOTIFICATIONS_FILE.");
+  if (items.length === 0) io.remark('No channels found. Add one: hoodctl notification add NAME TYPE');
 }
 
 async function test(io: CommandIo, [name = '']: readonly string[]): Promise<void> {
@@ -98,6 +117,7 @@ function renderChannels(channels: readonly NotificationChannelView[], now: Date)
     String(channel.waiting),
     String(channel.dead_letters),
     renderAge(channel.last_delivered_at, now),
+    channel.source,
     channel.last_error,
   ]);
   const head = [
@@ -110,6 +130,7 @@ function renderChannels(channels: readonly NotificationChannelView[], now: Date)
     'waiting',
     'dead letters',
     'last delivered',
+    'source',
     'last error',
   ];
   return renderTable(head, rows);

@@ -69,6 +69,8 @@ export const EVENT_SUBJECTS = {
   upgrade_announced: 'events.chain.{chainID}.upgrade_announced',
   upcoming_upgrade_changed: 'events.chain.{chainID}.upcoming_upgrade_changed',
   download_hash_accepted: 'events.chain.{chainID}.download_hash_accepted',
+  channel_stored: 'events.channel.{channelID}.stored',
+  channel_removed: 'events.channel.{channelID}.removed',
 } as const satisfies Readonly<Record<string, `events.${string}.{${string}}.${string}`>>;
 export type EventKind = keyof typeof EVENT_SUBJECTS;
 export const EVENT_KINDS = Object.keys(EVENT_SUBJECTS) as [EventKind, ...EventKind[]];
@@ -100,6 +102,7 @@ export const SUBJECT_TYPES = [
   'policy',
   'enrollment_token',
   'chain',
+  'channel',
 ] as const;
 export type SubjectType = (typeof SUBJECT_TYPES)[number];
 

@@ -223,6 +223,8 @@ export const EVENT_DATA = {
     reason: why,
   }),
   enrollment_token_revoked: z.object({ uses: z.number().int().describe('How many hosts had enrolled with it.') }),
+  channel_stored: z.object({ name: z.string().describe('The notification channel that was added or replaced.') }),
+  channel_removed: z.object({ name: z.string().describe('The notification channel that was removed.') }),
   scope_granted: z.object({
     subject: z.string().describe('The `sub` claim of the user.'),
     scope: scopeSchema.describe('The scope that was granted.'),

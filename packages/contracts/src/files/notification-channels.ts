@@ -142,12 +142,36 @@ const channelSchema = z.discriminatedUnion('type', [
   emailSchema,
 ]);
 export type ChannelConfig = z.infer<typeof channelSchema>;
-export type WebhookConfig = z.infer<typeof webhookSchema>;
-export type SlackConfig = z.infer<typeof slackSchema>;
-export type DiscordConfig = z.infer<typeof discordSchema>;
-export type TelegramConfig = z.infer<typeof telegramSchema>;
-export type PagerDutyConfig = z.infer<typeof pagerDutySchema>;
-export type EmailConfig = z.infer<typeof emailSchema>;
+
+const secret = (description: string) => z.string().trim().min(1).max(4096).describe(description);
+
+/** A channel as the API takes it: as in the file, but with its one secret given directly. */
+export const channelSettingsSchema = z.discriminatedUnion('type', [
+  webhookSchema.omit({ name: true }).extend({
+    secret: secret('The signing key, which is `whsec_` and 24 to 64 bytes in base64 (Standard Webhooks).'),
+    send_resolved: z.boolean().default(true).describe(SEND_RESOLVED),
+  }),
+  slackSchema.omit({ name: true, url: true }).extend({ secret: secret('The URL of the incoming webhook.') }),
+  discordSchema.omit({ name: true, url: true }).extend({ secret: secret('The URL of the webhook.') }),
+  telegramSchema.omit({ name: true, token: true }).extend({ secret: secret('The bot token that BotFather issued.') }),
+  pagerDutySchema
+    .omit({ name: true, routing_key: true })
+    .extend({ secret: secret('The Events API v2 integration key.') }),
+  emailSchema.omit({ name: true }).extend({
+    smtp: emailSchema.shape.smtp.omit({ password: true }).describe('The mail server that messages are sent through.'),
+    secret: secret('The password of `smtp.user`. Omit for a server that needs none.').optional(),
+  }),
+]);
+export type AddedChannel = z.infer<typeof channelSettingsSchema> & { readonly name: string };
+export const channelNameSchema = filter.name;
+
+type ConfigOf<Type> = Extract<ChannelConfig | AddedChannel, { type: Type }>;
+export type WebhookConfig = ConfigOf<'webhook'>;
+export type SlackConfig = ConfigOf<'slack'>;
+export type DiscordConfig = ConfigOf<'discord'>;
+export type TelegramConfig = ConfigOf<'telegram'>;
+export type PagerDutyConfig = ConfigOf<'pagerduty'>;
+export type EmailConfig = ConfigOf<'email'>;
 
 /** The file that `HOODCLOUD_NOTIFICATIONS_FILE` names: which events are sent where. */
 export const notificationChannelsSchema = z.strictObject({

@@ -72,6 +72,7 @@ export const PATHS = {
   incident: (id: string) => `/api/v1/incidents/${id}`,
   incidentControl: (id: string, control: string) => `/api/v1/incidents/${id}/${control}`,
   notificationChannels: '/api/v1/notifications/channels',
+  notificationChannel: (name: string) => `/api/v1/notifications/channels/${encodeURIComponent(name)}`,
   notificationChannelControl: (name: string, control: string) =>
     `/api/v1/notifications/channels/${encodeURIComponent(name)}/${control}`,
   notificationDeliveries: '/api/v1/notifications/deliveries',

@@ -5,7 +5,7 @@ import { pageQuerySchema, pageSchema, severitySchema, timestampSchema, uuidSchem
 /** A channel as operators see it, without its address or secrets. */
 export const notificationChannelSchema = z
   .object({
-    name: z.string().describe("The channel's name in the notifications file."),
+    name: z.string().describe('The name of the channel.'),
     type: z
       .enum(['webhook', 'slack', 'email', 'discord', 'telegram', 'pagerduty'])
       .describe('How the channel delivers messages.'),
@@ -19,6 +19,9 @@ export const notificationChannelSchema = z
       .int()
       .nullable()
       .describe('The maximum number of messages per minute; null if there is no limit.'),
+    source: z
+      .enum(['file', 'api'])
+      .describe('Whether it comes from the notifications file or was added through the API.'),
     configured: z
       .boolean()
       .describe("False if the channel was removed from the reconciler's configuration, so nothing is sent."),
@@ -66,7 +69,7 @@ export const deliveryListQuerySchema = pageQuerySchema.extend({
 export const deliveryPageSchema = pageSchema(notificationDeliverySchema);
 
 export const channelParamsSchema = z.object({
-  name: z.string().max(50).describe("The channel's name in the notifications file."),
+  name: z.string().max(50).describe('The name of the channel.'),
 });
 export const resendAnswerSchema = z
   .object({ due: z.number().int().describe('The number of dead letters that will be sent again.') })

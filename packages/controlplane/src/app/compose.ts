@@ -13,6 +13,7 @@ import { chainsFeature } from '../chains/chain-routes.ts';
 import { commandExpiry } from '../commands/command-expiry.ts';
 import type { Config } from '../config/config.ts';
 import type { Notifications } from '../db/notifications.ts';
+import { payloadCipher } from '../db/payload-cipher.ts';
 import { chainsFromPresets } from '../enrollment/chain-from-presets.ts';
 import { enrollmentRoutes } from '../enrollment/enrollment-routes.ts';
 import { eventRelay } from '../events/event-relay.ts';
@@ -26,6 +27,7 @@ import type { ChainFiles } from '../manifests/chain-files.ts';
 import type { ManifestReader } from '../manifests/manifest-reader.ts';
 import type { ConfigSnapshots } from '../manifests/snapshot/config-snapshots.ts';
 import { guardedFetch } from '../network/guarded-fetch.ts';
+import { addedChannelLoops } from '../notifications/added-channel-loops.ts';
 import { channelDispatch, channelRegistration } from '../notifications/channel-dispatch.ts';
 import { notificationRoutes } from '../notifications/notification-routes.ts';
 import type { OpenChannel } from '../notifications/open-channels.ts';
@@ -71,7 +73,7 @@ export interface Parts extends Services {
   readonly chainHealth: ChainHealthSource;
   /** Null: NATS is not configured. */
   readonly eventPublisher: NatsPublisher | null;
-  /** Only the reconciler opens channels, so other roles do not need their secrets. */
+  /** Only the reconciler opens the file's channels, so other roles do not need their secrets. */
   readonly channels?: readonly OpenChannel[];
 }
 
@@ -150,12 +152,14 @@ function tracingFeature({ db, config }: Parts): Feature {
   return { name: 'tracing', reconcilers: [traceExport(db, open)] };
 }
 
-function notificationsFeature({ db, log, channels = [] }: Parts): Feature {
+function notificationsFeature({ db, log, config: { payloadKeys }, channels = [] }: Parts): Feature {
+  const cipher = payloadCipher(payloadKeys);
   return {
     name: 'notifications',
-    routes: (api) => notificationRoutes(api, db),
+    routes: (api) => notificationRoutes(api, db, cipher),
     reconcilers: [
       channelRegistration(db, channels),
+      addedChannelLoops({ db, log }, cipher),
       ...channels.map(({ config, channel }) => channelDispatch({ db, log }, config, channel)),
     ],
   };

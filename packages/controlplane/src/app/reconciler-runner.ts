@@ -68,18 +68,23 @@ class Loop {
   readonly reconciler: Reconciler;
   readonly #log: Logger;
   readonly #leadership: Leadership;
+  readonly #lease: string;
+  /** By name. A child stays here until its last run has ended, so that a name never runs twice. */
+  readonly #children = new Map<string, { loop: Loop; ended: Promise<unknown> }>();
   #stopped = false;
   #woken = false;
   #wakeUp: (() => void) | undefined;
   #failures = 0;
 
-  constructor(reconciler: Reconciler, log: Logger, leadership: Leadership) {
+  constructor(reconciler: Reconciler, log: Logger, leadership: Leadership, lease = reconciler.name) {
+    this.#lease = lease;
     this.reconciler = reconciler;
     this.#log = log;
     this.#leadership = leadership;
   }
 
   wake(): void {
+    for (const { loop } of this.#children.values()) loop.wake();
     this.#woken = true;
     this.#wakeUp?.();
   }
@@ -98,18 +103,29 @@ class Loop {
       if (restMs > 0) await this.#sleep(restMs, { evenIfWoken: true });
       if (pauseMs > 0 && !this.#woken) await this.#sleep(pauseMs);
     }
+    this.#keepChildren([]);
+    await Promise.all([...this.#children.values()].map(({ ended }) => ended));
+  }
+
+  #keepChildren(wanted: readonly Reconciler[]): void {
+    for (const [name, { loop }] of this.#children) if (!wanted.some((child) => child.name === name)) loop.stop();
+    for (const child of wanted.filter(({ name }) => !this.#children.has(name))) {
+      const loop = new Loop(child, this.#log, this.#leadership, this.#lease);
+      this.#children.set(child.name, { loop, ended: loop.run().then(() => this.#children.delete(child.name)) });
+    }
   }
 
   /** @returns how long to sleep unless woken; 0 runs again at once */
   async #runOnce(): Promise<number> {
     const { name, runs } = this.reconciler;
     const started = Date.now();
-    const fence = this.#leadership.fenceOf(name);
+    const fence = this.#leadership.fenceOf(this.#lease);
     if (runs !== 'shared' && !fence) return this.reconciler.intervalMs;
     const run = (): Promise<number> => this.reconciler.run(new Date());
     try {
       const did = await (fence ? behindFence(fence, run) : run());
       this.#failures = 0;
+      this.#keepChildren(this.reconciler.children?.() ?? []);
       countReconcilerRun(name, 'ok', did, Date.now() - started);
       if (did === 0) return this.reconciler.intervalMs;
       this.#log.info({ reconciler: name, did, ms: Date.now() - started }, `${name} processed ${did}`);

@@ -126,6 +126,8 @@ const NEEDED: Readonly<Record<Scope, readonly string[]>> = {
     'exportChainFiles',
     'removeChain',
     'removeChainFile',
+    'putNotificationChannel',
+    'removeNotificationChannel',
     'listApiKeys',
     'createApiKey',
     'revokeApiKey',

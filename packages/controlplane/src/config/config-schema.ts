@@ -160,9 +160,10 @@ export const SETTINGS = z.object({
   HOODCLOUD_PAYLOAD_KEYS: payloadKeys
     .default([])
     .describe(
-      'Comma-separated keys that encrypt stored agent commands, including rendered configs. Each is 32 bytes in ' +
+      'Comma-separated keys that encrypt stored agent commands, including rendered configs, and the notification ' +
+        'channels that were added with hoodctl. Each is 32 bytes in ' +
         'base64 (`openssl rand -base64 32`). The first key encrypts and any key can decrypt. All roles need the ' +
-        'same keys. Without a key, commands are stored unencrypted.',
+        'same keys. Without a key, both are stored unencrypted.',
     ),
   HOODCLOUD_API_REQUESTS_PER_MINUTE: z.coerce
     .number()
@@ -240,7 +241,9 @@ export const SETTINGS = z.object({
   HOODCLOUD_NATS_KEY: text.optional().describe('PEM file with the private key of that certificate.'),
   HOODCLOUD_NOTIFICATIONS_FILE: text
     .optional()
-    .describe('YAML file that defines the notification channels. Only the reconciler role reads it.'),
+    .describe(
+      'YAML file that defines notification channels, besides those added with hoodctl. Only the reconciler role reads it.',
+    ),
   HOODCLOUD_DOWNLOAD_CREDENTIALS_FILE: text
     .optional()
     .describe(

@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 
-/** Encrypts command payloads at rest, because rendered configs may contain secrets. */
+/** Encrypts what may hold secrets at rest: command payloads with their rendered configs, and notification channels. */
 export interface PayloadCipher {
   seal(plain: Buffer): Buffer;
   /**
@@ -8,6 +8,8 @@ export interface PayloadCipher {
    * @throws UnknownPayloadKeyError
    */
   open(stored: Buffer): Buffer;
+  /** Whether it is stored as `seal` would store it now, so that it needs none of the older keys. */
+  isCurrent(stored: Buffer): boolean;
 }
 
 /** A stored payload was encrypted with a key that this process does not have. */
@@ -35,9 +37,11 @@ export function payloadCipher(keys: readonly Buffer[]): PayloadCipher {
   const byId = new Map(keys.map((key) => [keyId(key).toString('hex'), key]));
   return {
     seal: (plain) => (first ? seal(first, plain) : plain),
+    isCurrent: (stored) => keyIdIn(stored) === (first ? keyId(first).toString('hex') : null),
     open: (stored) => {
-      if (!stored.subarray(0, MAGIC.length).equals(MAGIC)) return stored;
-      const key = byId.get(stored.subarray(MAGIC.length, MAGIC.length + KEY_ID_BYTES).toString('hex'));
+      const id = keyIdIn(stored);
+      if (id === null) return stored;
+      const key = byId.get(id);
       if (!key) throw new UnknownPayloadKeyError();
       return unseal(key, stored);
     },
@@ -49,6 +53,12 @@ export const PLAIN_PAYLOADS: PayloadCipher = payloadCipher([]);
 
 function keyId(key: Buffer): Buffer {
   return createHash('sha256').update(key).digest().subarray(0, KEY_ID_BYTES);
+}
+
+/** Null for an unencrypted payload. */
+function keyIdIn(stored: Buffer): string | null {
+  if (!stored.subarray(0, MAGIC.length).equals(MAGIC)) return null;
+  return stored.subarray(MAGIC.length, MAGIC.length + KEY_ID_BYTES).toString('hex');
 }
 
 function seal(key: Buffer, plain: Buffer): Buffer {

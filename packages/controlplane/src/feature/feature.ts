@@ -26,6 +26,11 @@ export interface Reconciler {
   readonly runs?: 'leader' | 'shared';
   /** @returns the number of items processed; if it is above 0, the loop runs again immediately */
   readonly run: (now: Date) => Promise<number>;
+  /**
+   * Loops that come and go while the process runs, under this loop's lease and woken with it. After each run, those
+   * with a new name are started, and those no longer named are stopped.
+   */
+  readonly children?: () => readonly Reconciler[];
   /** Called at shutdown, to abort a run that could take long, such as a download. */
   readonly abort?: () => void;
 }

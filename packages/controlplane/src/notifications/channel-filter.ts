@@ -10,6 +10,8 @@ export interface ChannelFilter extends Pick<WebhookConfig, 'events' | 'chains' |
 
 type FilteredEvent = Pick<EventView, 'kind' | 'severity' | 'chain_profile_id' | 'data'>;
 
+const PAGE: FilteredEvent = { kind: 'incident_opened', severity: 'critical', chain_profile_id: null, data: {} };
+
 /** Whether an event passes a channel's filter. An event without a chain never passes a chain filter. */
 export function wants(filter: ChannelFilter, event: FilteredEvent): boolean {
   const { events, chains, min_severity } = filter;
@@ -32,6 +34,17 @@ export function usualKinds(filter: ChannelFilter): EventKind[] {
 /** Whether people read the channel. The others are read by programs, which need every event by itself. */
 export function isForPeople({ type }: ChannelFilter): boolean {
   return type !== 'webhook' && type !== 'pagerduty';
+}
+
+/** Whether a channel receives the opening of a critical incident but not its end, and nobody has chosen that. */
+export function missesEnds(filter: ChannelFilter): boolean {
+  const end = { ...PAGE, kind: 'incident_resolved', severity: 'info' } as const;
+  return filter.send_resolved === undefined && pages(filter) && !wants({ ...filter, chains: undefined }, end);
+}
+
+/** Whether a channel receives the critical incidents of its chains. */
+export function pages(filter: ChannelFilter): boolean {
+  return wants({ ...filter, chains: undefined }, PAGE);
 }
 
 /** A webhook has to opt in, because a receiver written for an earlier release may take every message for an alarm. */

@@ -9,7 +9,7 @@ import type { ChannelFilter } from './channel-filter.ts';
 export interface ChannelRules extends ChannelFilter, Pick<ChannelConfig, 'name' | 'max_attempts' | 'max_per_minute'> {}
 
 /** The columns that store a channel's rules. Earlier releases read them too, and need the nulls. */
-function columnsOf(rules: ChannelRules) {
+export function columnsOf(rules: ChannelRules) {
   const {
     type,
     events = null,
@@ -33,8 +33,8 @@ export function cursorOf(channel: string): string {
 }
 
 /**
- * Syncs the stored channels with the configuration. A new channel receives only future events. A removed channel keeps
- * its cursor and its dead letters.
+ * Syncs the stored channels with the notifications file. A new channel receives only future events. A removed channel
+ * keeps its cursor and its dead letters. A channel of the file replaces an added one of the same name.
  */
 export async function registerChannels(db: Database, configs: readonly ChannelConfig[]): Promise<void> {
   const names = configs.map(({ name }) => name);
@@ -42,7 +42,8 @@ export async function registerChannels(db: Database, configs: readonly ChannelCo
     for (const config of configs) await registerChannel(tx, config);
     await tx
       .updateTable('notification_channels')
-      .set({ configured: false })
+      // A reconciler of an earlier release turns off the added channels too.
+      .set({ configured: sql`settings is not null` })
       .where('name', '<>', sql<string>`all(${names}::text[])`)
       .execute();
   });
@@ -50,7 +51,7 @@ export async function registerChannels(db: Database, configs: readonly ChannelCo
 
 async function registerChannel(tx: Db, config: ChannelConfig): Promise<void> {
   const { name } = config;
-  const settings = { ...columnsOf(config), configured: true };
+  const settings = { ...columnsOf(config), configured: true, settings: null };
   const known = await tx.updateTable('notification_channels').set(settings).where('name', '=', name).executeTakeFirst();
   if (known.numUpdatedRows > 0) return;
   await tx
@@ -121,6 +122,15 @@ export async function noteFailure(
       failing_since: sql`coalesce(failing_since, clock_timestamp())`,
       next_attempt_at: sql`clock_timestamp() + make_interval(secs => ${pauseMs / 1000})`,
     })
+    .where('name', '=', name)
+    .execute();
+}
+
+/** Shows the channel as failing until its next delivery, without using up a try of the message that is next. */
+export async function markFailing(db: Db, name: string, error: string): Promise<void> {
+  await db
+    .updateTable('notification_channels')
+    .set({ last_error: error, failing_since: sql`coalesce(failing_since, clock_timestamp())` })
     .where('name', '=', name)
     .execute();
 }

@@ -59,6 +59,7 @@ async function channelView(db: Db, row: ChannelRow): Promise<NotificationChannel
     chains,
     min_severity,
     max_per_minute,
+    source: row.settings === null ? 'file' : 'api',
     configured: row.configured,
     failing_since: timestampOrNull(row.failing_since),
     last_error: row.last_error,

@@ -1,9 +1,14 @@
 import { readYamlBytes } from '@hoodcloud/contracts/common/read-input-file';
-import { type ChannelConfig, notificationChannelsSchema } from '@hoodcloud/contracts/files/notification-channels';
+import {
+  type AddedChannel,
+  type ChannelConfig,
+  notificationChannelsSchema,
+} from '@hoodcloud/contracts/files/notification-channels';
 import { FileFormatError, parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { readSecret, type SecretSource } from '@hoodcloud/contracts/network/secret-source';
 import { ConfigError } from '../config/config.ts';
 import type { Logger } from '../feature/feature.ts';
+import { missesEnds } from './channel-filter.ts';
 import { discordChannel } from './channels/discord-channel.ts';
 import { emailChannel } from './channels/email-channel.ts';
 import { pagerDutyChannel } from './channels/pagerduty-channel.ts';
@@ -27,7 +32,12 @@ export async function openChannels(
   log?: Pick<Logger, 'warn'>,
 ): Promise<OpenChannel[]> {
   const configs = await readConfigs(file);
-  return Promise.all(configs.map(async (config) => ({ config, channel: await openChannel(config, env, log) })));
+  for (const { name } of configs.filter(missesEnds)) {
+    log?.warn({ channel: name }, 'this webhook is not told when an incident ends; set send_resolved to true or false');
+  }
+  return Promise.all(
+    configs.map(async (config) => ({ config, channel: openChannel(config, await secretOf(config, env), log) })),
+  );
 }
 
 async function readConfigs(file: string): Promise<ChannelConfig[]> {
@@ -40,23 +50,37 @@ async function readConfigs(file: string): Promise<ChannelConfig[]> {
   }
 }
 
-async function openChannel(
-  config: ChannelConfig,
-  env: NodeJS.ProcessEnv,
+async function secretOf(config: ChannelConfig, env: NodeJS.ProcessEnv): Promise<string | undefined> {
+  const source = secretSourceOf(config);
+  if (!source) return undefined;
+  return readSecret(source, env).catch((error: Error) => {
+    throw wrong(config.name, error.message);
+  });
+}
+
+function secretSourceOf(config: ChannelConfig): SecretSource | undefined {
+  if (config.type === 'webhook') return config.secret;
+  if (config.type === 'telegram') return config.token;
+  if (config.type === 'pagerduty') return config.routing_key;
+  return config.type === 'email' ? config.smtp.password : config.url;
+}
+
+/**
+ * Checks a channel's secret and returns its sender. It connects to nothing yet.
+ * @throws ConfigError that says what the secret must look like, without repeating it
+ */
+export function openChannel(
+  config: ChannelConfig | AddedChannel,
+  secret = '',
   log?: Pick<Logger, 'warn'>,
-): Promise<NotificationChannel> {
-  const secret = (source: SecretSource) =>
-    readSecret(source, env).catch((error: Error) => {
-      throw wrong(config.name, error.message);
-    });
-  const secretUrl = async (source: SecretSource) => {
-    const url = await secret(source);
-    if (/^https?:\/\//.test(url) && URL.canParse(url)) return url;
-    throw wrong(config.name, 'the secret that url refers to must contain an http or https URL');
+): NotificationChannel {
+  const secretUrl = (): string => {
+    if (/^https?:\/\//.test(secret) && URL.canParse(secret)) return secret;
+    throw wrong(config.name, 'its secret must contain an http or https URL');
   };
   switch (config.type) {
     case 'webhook': {
-      const key = webhookKey(await secret(config.secret));
+      const key = webhookKey(secret);
       if (key) return webhookChannel(config, key);
       throw wrong(
         config.name,
@@ -64,26 +88,18 @@ async function openChannel(
       );
     }
     case 'slack':
-      return slackChannel(config, await secretUrl(config.url));
-    case 'discord': {
-      const url = await secretUrl(config.url);
-      if (!/\/(slack|github)\/?$/.test(new URL(url).pathname)) return discordChannel(config, url);
+      return slackChannel(config, secretUrl());
+    case 'discord':
+      if (!/\/(slack|github)\/?$/.test(new URL(secretUrl()).pathname)) return discordChannel(config, secret);
       throw wrong(config.name, 'its URL must end with the token, as Discord shows it; remove the suffix');
-    }
-    case 'telegram': {
-      const token = await secret(config.token);
-      if (/^\d+:[\w-]+$/.test(token)) return telegramChannel(config, token, log);
-      throw wrong(config.name, 'the secret that token refers to must be a bot token: a number, a colon and a key');
-    }
-    case 'pagerduty': {
-      const key = await secret(config.routing_key);
-      if (/^\w{32}$/.test(key)) return pagerDutyChannel(config, key);
-      throw wrong(config.name, 'the secret that routing_key refers to must be an integration key of 32 characters');
-    }
-    case 'email': {
-      const { password } = config.smtp;
-      return emailChannel(config, password ? await secret(password) : null);
-    }
+    case 'telegram':
+      if (/^\d+:[\w-]+$/.test(secret)) return telegramChannel(config, secret, log);
+      throw wrong(config.name, 'its secret must be a bot token: a number, a colon and a key');
+    case 'pagerduty':
+      if (/^\w{32}$/.test(secret)) return pagerDutyChannel(config, secret);
+      throw wrong(config.name, 'its secret must be an integration key of 32 characters');
+    case 'email':
+      return emailChannel(config, secret);
   }
 }
 

@@ -5,7 +5,7 @@ import type { NotificationDeliveriesTable } from '../db/generated/tables.ts';
 import { listEvents } from '../events/event-read-model.ts';
 import { EVENTS_PUBLISHED } from '../events/event-relay.ts';
 import { timestamp } from '../http/views.ts';
-import { noteDelivered } from './channel-store.ts';
+import { markFailing, noteDelivered } from './channel-store.ts';
 import { DeliveryError, type NotificationChannel, type NotificationMessage } from './message/notification-message.ts';
 import { countNotification } from './notification-metrics.ts';
 
@@ -27,6 +27,9 @@ export async function sendRequested(db: Database, name: string, channel: Notific
     .execute();
   for (const row of due) {
     const error = await tryOnce(channel, await messageOf(db, row));
+    // Before the result, so that whoever waits for it finds the channel in the same state.
+    if (!error) await noteDelivered(db, name, null);
+    else if (row.event_seq === null) await markFailing(db, name, error.message);
     await db
       .updateTable('notification_deliveries')
       .set({
@@ -37,7 +40,6 @@ export async function sendRequested(db: Database, name: string, channel: Notific
       })
       .where('id', '=', row.id)
       .execute();
-    if (!error) await noteDelivered(db, name, null);
     countNotification(name, error ? 'dead' : 'delivered');
   }
   return due.length;

@@ -39,7 +39,7 @@ export function NotificationsPage() {
             columns={COLUMNS}
             items={items}
             idOf={({ name }) => name}
-            empty="No channels found. They are defined in the control plane's notifications file."
+            empty="No channels found. Add one with hoodctl notification add."
           />
         )}
       </Loaded>

@@ -9,7 +9,7 @@ const SUPPRESS_EMBEDS = 1 << 2;
 /** Discord may block a client that does not name itself in this form. */
 const HEADERS = { 'user-agent': 'DiscordBot (hoodcloud-rollout, 1)' };
 const UNKNOWN_WEBHOOK = /"code":\s*10015\b/;
-const DELETED = 'the Discord webhook was deleted and is no longer called; set a new URL and restart the control plane';
+const DELETED = 'the Discord webhook was deleted and is no longer called; give the channel a new URL';
 
 /** A Discord webhook. Its messages mention nobody and preview no link. */
 export function discordChannel(config: DiscordConfig, webhook: string): NotificationChannel {

@@ -6,7 +6,7 @@ import { notificationText } from '../message/notification-text.ts';
 const TIMEOUT_MS = 10_000;
 
 /** Plain-text mail by SMTP; each message opens a connection of its own. */
-export function emailChannel(config: EmailConfig, password: string | null): NotificationChannel {
+export function emailChannel(config: EmailConfig, password: string): NotificationChannel {
   const { host, port, tls, user } = config.smtp;
   const transport = createTransport({
     host,
@@ -17,7 +17,7 @@ export function emailChannel(config: EmailConfig, password: string | null): Noti
     connectionTimeout: TIMEOUT_MS,
     greetingTimeout: TIMEOUT_MS,
     socketTimeout: TIMEOUT_MS,
-    ...(user !== undefined && { auth: { user, pass: password ?? '' } }),
+    ...(user !== undefined && { auth: { user, pass: password } }),
   });
   return {
     send: async (message) => {

@@ -5,6 +5,7 @@ import { DeliveryError } from '../message/notification-message.ts';
 const TIMEOUT_MS = 10_000;
 /** How much of an error response is shown to operators. */
 const SHOWN_OF_ANSWER = 200;
+const READ_OF_ANSWER = 65_536;
 
 export interface HookAddress {
   readonly url: string;
@@ -46,8 +47,11 @@ async function post(url: URL, body: string, headers: Record<string, string>, any
     signal: AbortSignal.timeout(TIMEOUT_MS),
   };
   const response = await guardedRequest(url, options, anywhere, body);
+  // Error pages often repeat the path, which is the secret of most channels.
+  const secrets = [url.pathname + url.search, url.pathname].filter((path) => path !== '/');
   let text = '';
-  for await (const chunk of response.setEncoding('utf8')) text = (text + chunk).slice(0, SHOWN_OF_ANSWER);
+  for await (const chunk of response.setEncoding('utf8')) text = (text + chunk).slice(0, READ_OF_ANSWER);
+  text = secrets.reduce((masked, path) => masked.replaceAll(path, '/***'), text).slice(0, SHOWN_OF_ANSWER);
   return { status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'], text };
 }
 

@@ -23,6 +23,7 @@ import { GoTemplateRenderer } from '../../config-rendering/go-template-renderer.
 import { renderForNodes } from '../../config-rendering/render-configs.ts';
 import type { Database } from '../../db/database.ts';
 import { Notifications } from '../../db/notifications.ts';
+import { payloadCipher } from '../../db/payload-cipher.ts';
 import { chainsFromPresets } from '../../enrollment/chain-from-presets.ts';
 import { enrollmentRoutes } from '../../enrollment/enrollment-routes.ts';
 import type { Feature, Logger } from '../../feature/feature.ts';
@@ -52,6 +53,7 @@ export interface Answer<Body> {
 
 export interface ApiFixtureOptions {
   readonly bodyLimit?: number;
+  readonly payloadKeys?: readonly Buffer[];
   readonly requestsPerMinute?: number;
   /** How long a plan waits for the hosts. */
   readonly hostWaitMs?: number;
@@ -171,7 +173,7 @@ interface FixtureParts extends Pick<ApiFixture, 'database' | 'snapshots'> {
 
 function featuresOf(
   { database: { db }, snapshots, notifications, log, manifestKeys }: FixtureParts,
-  { hostWaitMs, manualRollouts = 'allow', sourceSettings = NO_SOURCES }: ApiFixtureOptions,
+  { hostWaitMs, payloadKeys = [], manualRollouts = 'allow', sourceSettings = NO_SOURCES }: ApiFixtureOptions,
 ): Feature[] {
   const chains = new ChainFiles(snapshots, manifestKeys);
   const manifests = new FileReader(snapshots, manifestKeys);
@@ -194,7 +196,7 @@ function featuresOf(
     { name: 'incidents', routes: (api) => incidentRoutes(api, db) },
     { name: 'rollouts', routes: (api) => rolloutRoutes(api, { db, sources, reads: { chains, manifests } }) },
     { name: 'rollout-plans', routes: (api) => planRoutes(api, { db, sources, reads: { chains, manifests } }) },
-    { name: 'notifications', routes: (api) => notificationRoutes(api, db) },
+    { name: 'notifications', routes: (api) => notificationRoutes(api, db, payloadCipher(payloadKeys)) },
     { name: 'rollout-groups', routes: (api) => groupRoutes(api, { db, sources }) },
     upcomingFeature({ db, log }, sources.files),
     internetSourcesFeature({ db, log }, sources.files, sourceSettings),
