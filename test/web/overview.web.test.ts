@@ -70,6 +70,7 @@ it('an empty installation leads from a join command to the first node, and says 
   expect(await pageProblems(tab, 'first-host-joined', ['dark', 'phone'])).toEqual([]);
 
   await page.getByRole('link', { name: 'Open the overview' }).click();
+  await api.call('PUT', '/notifications/channels/ops', { type: 'slack', secret: 'https://hooks.test/a' });
   await region('Needs attention').getByRole('button', { name: 'Approve sepolia-1' }).click();
   await page.getByLabel('Reason').fill('it is ours');
   await button('Approve').click();

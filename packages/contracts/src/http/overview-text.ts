@@ -13,6 +13,7 @@ export const ATTENTION_LABELS: Readonly<Record<AttentionView['kind'], string>> =
   source_failing: 'Source failing',
   node_pending: 'New node',
   agent_outdated: 'Outdated agent',
+  no_notifications: 'No alerts',
 };
 
 /** The nodes of one class, so that each node is counted once. A server of 0.2.0 does not send `unknown`. */

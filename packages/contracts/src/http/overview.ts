@@ -20,6 +20,7 @@ const attentionSchema = z.object({
       'fork_missed',
       'node_pending',
       'agent_outdated',
+      'no_notifications',
     ])
     .describe('What needs an operator. Later releases may add kinds.'),
   severity: severitySchema.describe('How urgent it is.'),

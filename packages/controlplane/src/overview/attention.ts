@@ -7,6 +7,7 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { timestamp } from '../http/views.ts';
 import { loadShippedAgents } from '../nodes/shipped-agents.ts';
+import { coverageGaps } from '../notifications/channel-coverage.ts';
 
 const MOST_ITEMS = 50;
 /** Incidents and new nodes can come by the thousand, and must not crowd out the other kinds. */
@@ -159,6 +160,23 @@ export async function outdatedAgents(db: Db): Promise<Found> {
       chain_profile_id: null,
       title: nodes === 1 ? '1 node' : `${nodes.toLocaleString('en')} nodes`,
       message: `The server has agent ${shipped.get(platform)?.version}. To install it: hoodctl agent upgrade`,
+      since: null,
+    }),
+  );
+  return { items };
+}
+
+export async function unnotifiedChains(db: Db, summaries: readonly ChainSummary[]): Promise<Found> {
+  const all = summaries.map(({ chain_profile_id }) => chain_profile_id);
+  const items = (await coverageGaps(db, all)).map(
+    ({ chains: [first = '', ...others], message }): AttentionView => ({
+      kind: 'no_notifications',
+      severity: 'warning',
+      subject_type: 'chain',
+      subject_id: first,
+      chain_profile_id: others.length === 0 ? first : null,
+      title: others.length === 0 ? first : `${others.length + 1} chains`,
+      message,
       since: null,
     }),
   );

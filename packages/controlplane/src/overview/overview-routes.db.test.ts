@@ -89,6 +89,7 @@ it('lists what needs an operator, most urgent first', () => {
     ['approval', 'busy'],
     ['paused', 'group'],
     ['node_pending', 'busy'],
+    ['no_notifications', null],
     ['not_started', 'not-started'],
   ]);
 });
@@ -121,4 +122,19 @@ it('counts a node that does not answer in `syncing`, as 0.2.0 did, and shows it 
   const { health } = (await read()).chains.find(({ chain_profile_id }) => chain_profile_id === 'mute');
   expect(health).toEqual({ ...NO_NODES, syncing: 1, unknown: 1 });
   expect(healthText(health)).toBe('1 unknown');
+});
+
+it('points out a chain until a working channel receives its incidents', async () => {
+  const gaps = async () => (await read()).attention.filter(({ kind }) => kind === 'no_notifications');
+  const put = (settings: object) =>
+    api.call('PUT', '/notifications/channels/ops', { type: 'slack', secret: 'https://hooks.test/a', ...settings });
+  const others = (await read()).chains.map((chain) => chain.chain_profile_id).filter((chain) => chain !== 'busy');
+  await put({ chains: others });
+  expect(await gaps()).toMatchObject([{ title: 'busy', message: expect.stringContaining('hoodctl notification add') }]);
+  await put({ events: ['rollout_completed'] });
+  expect(await gaps()).toMatchObject([{ title: `${others.length + 1} chains` }]);
+  await put({});
+  expect(await gaps()).toEqual([]);
+  await api.database.pool.query('update notification_channels set failing_since = now()');
+  expect(await gaps()).toMatchObject([{ message: expect.stringContaining('is failing') }]);
 });

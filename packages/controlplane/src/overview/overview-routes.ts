@@ -10,7 +10,15 @@ import type { ChainFiles } from '../manifests/chain-files.ts';
 import { signingCounts, tallySigning } from '../nodes/validator-list.ts';
 import { withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
-import { haltedChains, mostUrgent, openIncidents, outdatedAgents, pendingNodes, waitingRollouts } from './attention.ts';
+import {
+  haltedChains,
+  mostUrgent,
+  openIncidents,
+  outdatedAgents,
+  pendingNodes,
+  unnotifiedChains,
+  waitingRollouts,
+} from './attention.ts';
 import { chainSummaries, totalHealth } from './chain-summaries.ts';
 
 interface RunningRow extends Omit<RunningView, 'reason'> {
@@ -47,8 +55,9 @@ async function overview(db: Database, files: ChainFiles, caller: Identity): Prom
     outdatedAgents(db),
     tallySigning(db, {}, new Date()),
   ]);
+  const unnotified = await unnotifiedChains(db, chains);
   return {
-    ...mostUrgent([haltedChains(chains), waitingRollouts(approvals), incidents, pending, agents]),
+    ...mostUrgent([haltedChains(chains), waitingRollouts(approvals), incidents, pending, unnotified, agents]),
     upcoming: await Promise.all(upcoming.slice(0, MOST_UPCOMING).map((item) => withLiveReadiness(db, files, item))),
     upcoming_total: upcoming.length,
     running,

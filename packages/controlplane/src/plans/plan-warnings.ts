@@ -18,6 +18,7 @@ import { fixedZoneWarnings } from '@hoodcloud/domain/time/time-zone';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadHolds } from '../nodes/node-holds.ts';
+import { coverageGaps } from '../notifications/channel-coverage.ts';
 import { claimWarnings, forkWarnings } from '../rollouts/create/fork-checks.ts';
 import type { PreparedRollout } from '../rollouts/create/prepare-rollout.ts';
 import type { PlannedNode } from '../rollouts/create/survey-fleet.ts';
@@ -84,6 +85,7 @@ export async function planWarnings(
     ...orderWarnings(request, view.batches),
     ...risks({ ...view, shares }, upgrade.drift_policy),
     ...draft.hazards,
+    ...(await coverageGaps(db, [request.chain_profile_id])).map(({ message }) => message),
   ];
 }
 

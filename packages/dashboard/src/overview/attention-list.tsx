@@ -58,6 +58,7 @@ export function AttentionList({ overview: { attention, attention_total: total } 
 function placeOf({ kind, subject_type: type, subject_id: id }: AttentionView): string {
   if (kind === 'source_failing') return DASHBOARD_PATHS.upcoming;
   if (kind === 'agent_outdated') return DASHBOARD_PATHS.fleet;
+  if (kind === 'no_notifications') return DASHBOARD_PATHS.notifications;
   if (type === 'incident') return DASHBOARD_PATHS.incidents;
   if (type === 'rollout_group') return pathOf('group', id);
   return pathOf(type === 'upcoming_upgrade' ? 'upcomingUpgrade' : type, id);
