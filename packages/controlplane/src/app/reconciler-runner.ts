@@ -125,6 +125,7 @@ class Loop {
     try {
       const did = await (fence ? behindFence(fence, run) : run());
       this.#failures = 0;
+      this.#leadership.noteSuccess(name);
       this.#keepChildren(this.reconciler.children?.() ?? []);
       countReconcilerRun(name, 'ok', did, Date.now() - started);
       if (did === 0) return this.reconciler.intervalMs;

@@ -244,6 +244,12 @@ export const SETTINGS = z.object({
     .describe(
       'YAML file that defines notification channels, besides those added with hoodctl. Only the reconciler role reads it.',
     ),
+  HOODCLOUD_DEAD_MANS_SWITCH_URL: httpUrl
+    .refine((url) => URL.canParse(url), 'must be a valid URL')
+    .optional()
+    .describe(
+      "URL of a [dead man's switch](../operations/monitoring.md#dead-mans-switch), such as a check at Healthchecks.io. The reconciler requests it once a minute while it can open incidents and deliver them.",
+    ),
   HOODCLOUD_DOWNLOAD_CREDENTIALS_FILE: text
     .optional()
     .describe(
@@ -308,6 +314,7 @@ export const SECRETS = [
   'HOODCLOUD_PAYLOAD_KEYS',
   'HOODCLOUD_NATS_URL',
   'HOODCLOUD_GITHUB_TOKEN',
+  'HOODCLOUD_DEAD_MANS_SWITCH_URL',
 ] as const;
 
 /** The settings of the dev role. It chooses the others itself. */

@@ -97,6 +97,7 @@ export interface Config {
   readonly tracesUrl: string | null;
   /** The file that defines notification channels, if any. */
   readonly notificationsFile: string | null;
+  readonly deadMansSwitchUrl: string | null;
   readonly downloadCredentialsFile: string | null;
   readonly sources: SourceSettings;
   /** The gateway fetches a release once for all hosts. */
@@ -151,6 +152,7 @@ export function readConfig(env: NodeJS.ProcessEnv): Config {
     tracesUrl: tracesUrl(it),
     downloadCredentialsFile: it.HOODCLOUD_DOWNLOAD_CREDENTIALS_FILE ?? null,
     notificationsFile: it.HOODCLOUD_NOTIFICATIONS_FILE ?? null,
+    deadMansSwitchUrl: it.HOODCLOUD_DEAD_MANS_SWITCH_URL ?? null,
     sources: sourceSettings(it),
     sharedDownloads: it.HOODCLOUD_SHARED_DOWNLOADS === 'on',
     instance: `${hostname()}-${process.pid}`,

@@ -26,6 +26,7 @@ export class Leadership {
   readonly #options: LeadershipOptions;
   readonly #times: LeaseTimes;
   readonly #terms = new Map<string, Term>();
+  readonly #succeeded = new Set<string>();
   readonly #stopping = new AbortController();
   #running: Promise<void> = Promise.resolve();
   #lastWarning = '';
@@ -42,6 +43,11 @@ export class Leadership {
   /** The fence for the loop's writes, if this process leads it. */
   fenceOf(name: string): Fence | undefined {
     return this.#terms.get(name);
+  }
+
+  /** Records a successful run with the next renewal, so that every instance can see that the loop works. */
+  noteSuccess(name: string): void {
+    this.#succeeded.add(name);
   }
 
   /** Releases the leases. */
@@ -71,7 +77,9 @@ export class Leadership {
   }
 
   async #renew(store: LeaseStore): Promise<void> {
-    const tokens = await store.claim(this.#options.names);
+    const succeeded = [...this.#succeeded];
+    this.#succeeded.clear();
+    const tokens = await store.claim(this.#options.names, succeeded);
     for (const [name, term] of this.#terms) if (tokens.get(name) !== term.token) term.close();
     const held = [...tokens.keys()];
     const starting = held.filter((name) => !this.#terms.has(name));

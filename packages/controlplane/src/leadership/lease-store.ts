@@ -47,9 +47,10 @@ export class LeaseStore {
 
   /**
    * Renews this holder's leases, and takes those that have expired or whose holder has disconnected.
+   * @param succeeded the loops that have finished a run since the last call
    * @returns the token of each lease that is now held
    */
-  async claim(names: readonly string[]): Promise<Map<string, number>> {
+  async claim(names: readonly string[], succeeded: readonly string[]): Promise<Map<string, number>> {
     const rows = await this.#query<{ name: string; token: number }>(`
       insert into leader_leases as lease (name, holder, backend_pid, expires_at)
       select name, ${this.#holder},
@@ -58,6 +59,8 @@ export class LeaseStore {
         from unnest(array[${names.map(literal).join()}]) as name order by name
       on conflict (name) do update
          set holder = excluded.holder, backend_pid = excluded.backend_pid, expires_at = excluded.expires_at,
+             succeeded_at = case when lease.name = any(array[${succeeded.map(literal).join()}]::text[])
+                                 then now() else lease.succeeded_at end,
              token = lease.token + (lease.holder <> excluded.holder)::int
        where lease.holder = excluded.holder or lease.expires_at <= now()
           or lease.backend_pid is not null and not exists (select from pg_stat_get_activity(lease.backend_pid))
