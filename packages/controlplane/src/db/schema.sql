@@ -241,7 +241,7 @@ create table events (
   constraint events_published_seq_key UNIQUE (published_seq),
   constraint events_pkey PRIMARY KEY (id),
   constraint events_severity_check CHECK (((severity)::text = ANY ((ARRAY['info'::character varying, 'warning'::character varying, 'critical'::character varying])::text[]))),
-  constraint events_subject_type_check CHECK (((subject_type)::text = ANY ((ARRAY['rollout'::character varying, 'rollout_group'::character varying, 'rollout_plan'::character varying, 'node'::character varying, 'incident'::character varying, 'api_key'::character varying, 'scope_grant'::character varying, 'policy'::character varying, 'enrollment_token'::character varying, 'chain'::character varying])::text[]))) NOT VALID
+  constraint events_subject_type_check CHECK (((subject_type)::text = ANY ((ARRAY['rollout'::character varying, 'rollout_group'::character varying, 'rollout_plan'::character varying, 'node'::character varying, 'incident'::character varying, 'api_key'::character varying, 'scope_grant'::character varying, 'policy'::character varying, 'enrollment_token'::character varying, 'chain'::character varying, 'channel'::character varying])::text[]))) NOT VALID
 );
 CREATE INDEX events_by_node ON public.events USING btree (node_id, published_seq);
 CREATE INDEX events_by_people ON public.events USING btree (published_seq DESC) WHERE (actor !~~ 'system:%'::text);
@@ -381,6 +381,7 @@ create table leader_leases (
   token bigint default 1 not null,
   backend_pid integer,
   expires_at timestamp with time zone not null,
+  succeeded_at timestamp with time zone,
   constraint leader_leases_pkey PRIMARY KEY (name)
 );
 
@@ -565,6 +566,8 @@ create table notification_channels (
   last_delivered_at timestamp with time zone,
   window_started_at timestamp with time zone default now() not null,
   sent_in_window integer default 0 not null,
+  id uuid default gen_random_uuid() not null,
+  settings bytea,
   constraint notification_channels_pkey PRIMARY KEY (name)
 );
 

@@ -171,7 +171,7 @@ export interface EventCursorsTable {
 
 export interface EventsTable {
   id: GeneratedAlways<number>;
-  subject_type: 'rollout' | 'rollout_group' | 'rollout_plan' | 'node' | 'incident' | 'api_key' | 'scope_grant' | 'policy' | 'enrollment_token' | 'chain';
+  subject_type: 'rollout' | 'rollout_group' | 'rollout_plan' | 'node' | 'incident' | 'api_key' | 'scope_grant' | 'policy' | 'enrollment_token' | 'chain' | 'channel';
   subject_id: string;
   rollout_id: string | null;
   node_id: string | null;
@@ -281,6 +281,7 @@ export interface LeaderLeasesTable {
   token: Generated<number>;
   backend_pid: number | null;
   expires_at: Date;
+  succeeded_at: Date | null;
 }
 
 export interface LogQueriesTable {
@@ -428,6 +429,8 @@ export interface NotificationChannelsTable {
   last_delivered_at: Date | null;
   window_started_at: Generated<Date>;
   sent_in_window: Generated<number>;
+  id: Generated<string>;
+  settings: Buffer | null;
 }
 
 export interface NotificationDeliveriesTable {
