@@ -199,7 +199,7 @@ it('reports a source that keeps failing once, in hoodctl, the channels and the m
   ]);
 });
 
-it('tells Discord and Telegram that a critical incident is resolved, and Slack no more than before', async () => {
+it('tells every chat of critical and warning incidents, and of their ends', async () => {
   await fixture.useChain('other');
   const { db } = fixture.api.database;
   for (const severity of ['critical', 'warning'] as const) {
@@ -217,7 +217,7 @@ it('tells Discord and Telegram that a critical incident is resolved, and Slack n
     await resolveIncident(db, { id, actor: 'key:ann', reason: 'restarted' });
   }
   await fixture.remindAt(START);
-  expect(subjects()).toEqual(['🚨 incident opened', 'ℹ️ incident resolved']);
+  expect(subjects()).toEqual(['🚨 incident opened', 'ℹ️ incident resolved', '⚠️ incident opened', 'ℹ️ incident resolved']);
   expect(fixture.posts('discord')[1].content).toContain('Resolved\\: restarted\nIt was\\: The node did not start');
-  expect(fixture.posts('slack')).toHaveLength(1);
+  expect(fixture.posts('slack')).toHaveLength(4);
 });
