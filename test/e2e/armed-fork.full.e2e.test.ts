@@ -76,7 +76,7 @@ describe.skipIf(!hostsAvailable())('four validators that are armed for a fork', 
     await fleet.offerBinary(hotfix, { fork: { plan: PLAN, height } });
     const replacement = await ForkRollout.start(fleet, hotfix as SdkBinary);
     const isPage = ({ severity, summary }: IncidentView) =>
-      severity === 'critical' && summary.includes('could not stage v2.0.1 and stays armed with v2');
+      severity === 'critical' && summary.includes('could not stage the release and stays armed with v2');
     await until('a critical incident', async () => (await incidents()).find(isPage), 3 * MINUTE);
 
     await fleet.chain.resume();

@@ -38,11 +38,11 @@ describe('hoodctl upcoming', () => {
     await upcoming(...adopt, '--dry-run');
     expect(JSON.parse((await upcoming('show', 'cli/v2.0.0', '--output', 'json')).out).manifests).toEqual([]);
     const adopted = await upcoming(...adopt);
-    expect(adopted.out).toMatch(/^State +ready$/m);
+    expect(adopted.out).toMatch(/^State +scheduled$/m);
     expect(adopted.err).toMatch(/^Next: hoodctl rollout plan --chain cli --type validator --upgrade \S+$/m);
 
     expect((await upcoming('dismiss', 'cli/v2')).out).toMatch(/^State +canceled \(dismissed\) by key:test$/m);
-    expect((await upcoming('restore', 'cli/v2')).out).toMatch(/^State +ready$/m);
+    expect((await upcoming('restore', 'cli/v2')).out).toMatch(/^State +scheduled$/m);
   });
 
   it.each([
@@ -180,6 +180,11 @@ it('reports a source that keeps failing once, in hoodctl, the channels and the m
     out: expect.stringMatching(/failing.*never +rate limited/),
   });
   expect((await upcoming('--chain', 'blind')).err).toContain('Upgrades may be missing');
+  for (const format of ['table', 'json']) {
+    const checked = await upcoming('--chain', 'blind', '--check', '--output', format);
+    expect(checked).toMatchObject({ code: 3, err: expect.stringContaining('Upgrades may be missing') });
+  }
+  expect((await upcoming('--chain', 'elsewhere', '--check')).code).toBe(0);
 
   await fixture.govern('blind', plan());
   const registry = new Registry();

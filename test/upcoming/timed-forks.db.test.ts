@@ -101,7 +101,9 @@ it('names the nodes that do not know the fork in hoodctl, the feed and the metri
   expect(await upcoming('adopt', 'mix/Fulu')).toMatchObject({ code: 1, err: expect.stringContaining('has no draft') });
 
   const { db } = fixture.api.database;
-  const [event] = eventsIn(await renderICalendar('mix', await feedEntries(db, 'mix', new Date(START))));
+  const [event] = eventsIn(
+    await renderICalendar('mix', await feedEntries(db, new ChainFiles(fixture.api.snapshots), 'mix', new Date(START))),
+  );
   expect(event).toMatchObject({
     DTSTART: '20990103T000000Z',
     SUMMARY: expect.stringContaining('1 of 5 nodes know it'),

@@ -51,7 +51,7 @@ export function addUpcomingCommands(program: Command, act: Act): void {
       'only upgrades expected within this time, such as 24h, and heights without an estimate',
       duration,
     )
-    .option('--check', 'exit with 3 if a listed upgrade was missed, or is decided, has a date and is not prepared')
+    .option('--check', 'exit with 3 if a source fails, or a decided upgrade with a date is missed or not prepared')
     .action(act<ListFlags>(list));
   upcoming
     .command('show')
@@ -93,14 +93,16 @@ async function list(
       if (upgrade.state === 'needs_binary' && upgrade.height !== null)
         io.remark(oneLine(`${name} has no release yet. Next: ${nextCommand(upgrade)}`));
     }
-    // An empty calendar means nothing while a source is down.
-    const failing = (await readSources(io)).filter(
-      ({ status, chain_profile_id }) => status === 'failing' && (chain ?? chain_profile_id) === chain_profile_id,
-    );
-    if (failing.length > 0)
-      io.remark(`Upgrades may be missing. Failing sources: ${failing.length}; see hoodctl upcoming sources.`);
   }
-  return check && items.some(needsAction) ? EXIT.needsPerson : EXIT.done;
+  if (!check && io.format !== 'table') return EXIT.done;
+  // An empty calendar means nothing while a source is down.
+  const failing = (await readSources(io)).filter(
+    ({ status, chain_profile_id }) => status === 'failing' && (chain ?? chain_profile_id) === chain_profile_id,
+  ).length;
+  // Not a remark, which JSON output drops: nothing else would explain the exit code.
+  if (failing > 0)
+    io.context.err.write(`Upgrades may be missing. Failing sources: ${failing}; see hoodctl upcoming sources.\n`);
+  return check && (failing > 0 || items.some(needsAction)) ? EXIT.needsPerson : EXIT.done;
 }
 
 function needsAction(upgrade: UpcomingUpgradeView): boolean {

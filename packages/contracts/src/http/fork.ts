@@ -3,6 +3,7 @@ import { FORK_VERDICTS } from '@hoodcloud/domain/fork/fork-verdict';
 import { NODE_UPGRADE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
 import { z } from 'zod';
 import { timestampSchema, uuidSchema } from '../common/fields.ts';
+import { conditionSchema } from './conditions.ts';
 
 /** An upgrade that the old binary cannot pass. */
 export const forkSchema = z
@@ -96,6 +97,7 @@ export const forkProgressSchema = z
           ready: z.boolean().describe('Whether the node is ready, as `readiness` defines it.'),
           sentence: z.string().describe("The node's state for people. Its wording may change."),
           detail: z.string().nullable().describe('More on why it is not ready, such as an error; null if nothing.'),
+          conditions: z.array(conditionSchema).describe('Its `ForkReady` condition, which is true if it is `ready`.'),
           stage: stageSchema,
           problem: z
             .enum(Object.keys(FORK_PROBLEMS) as ForkProblem[])

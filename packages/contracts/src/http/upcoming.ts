@@ -95,7 +95,8 @@ export const upcomingUpgradeSchema = z
     prerelease: z.boolean().describe('Whether the version is a pre-release.'),
     state: upcomingStateSchema.describe(
       '`proposed`: being voted on. `needs_binary`: there is no manifest or usable draft. `scheduled`: it has a date ' +
-        'and a draft to adopt. `ready`: it has a manifest, or is a release with a usable draft. `staged`: a rollout ' +
+        'and a draft to adopt, or is a fork at a height that no rollout stages. `ready`: it is no such fork and has a ' +
+        'manifest, or is a release with a usable draft. `staged`: a rollout ' +
         'is staging it. `running`: nodes are being upgraded. `missed`: its date has passed and nodes are behind.',
     ),
     cancel_cause: z
@@ -109,8 +110,8 @@ export const upcomingUpgradeSchema = z
     prepared: z
       .boolean()
       .describe(
-        'Whether started rollouts cover every node, and have staged them if they stage. For a fork, ' +
-          "every node must also be ready by its rollout's `fork.readiness`.",
+        'Whether started rollouts cover every node, and have staged them if they stage. For a fork at a height, ' +
+          "whether every node's `ForkReady` condition is true, as in its rollout's `fork.readiness`.",
       ),
     nodes: z
       .object({

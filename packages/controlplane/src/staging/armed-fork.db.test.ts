@@ -41,7 +41,7 @@ describe('a replacement', () => {
       'v2.0.1 running: armed not_ready',
     ]);
     expect(await chain.incidents()).toEqual([
-      expect.stringMatching(/^warning: .*b could not stage v2.0.1 and stays armed with v2.0.0: checksum_mismatch/),
+      expect.stringMatching(/^warning: .*b could not stage the release and stays armed with v2.0.0: checksum_mismatch/),
     ]);
 
     chain.refusal = () => null;
@@ -252,13 +252,13 @@ describe('a node that is not ready', () => {
     const { chain, fork } = await armed({ a: {} });
     await chain.control(fork, 'pause');
     expect(await chain.incidents()).toEqual([
-      expect.stringMatching(/^warning: .*a is no longer armed: its rollout is paused/),
+      expect.stringMatching(/^warning: .*a will not be swapped while the rollout is paused/),
     ]);
     await chain.control(fork, 'resume');
     expect(await chain.incidents()).toEqual([]);
     await chain.moveTo(FORK_HEIGHT - 80_000, null);
     await chain.control(fork, 'cancel');
-    expect(await chain.incidents()).toEqual([expect.stringMatching(/^critical: .*its rollout is canceled/)]);
+    expect(await chain.incidents()).toEqual([expect.stringMatching(/^critical: .*the rollout has ended/)]);
   });
 
   it('pages minutes before the fork if it is offline, or in no rollout', async () => {
@@ -269,7 +269,7 @@ describe('a node that is not ready', () => {
     expect(await chain.incidents(10 * MINUTE)).toEqual([]);
     await chain.moveTo(FORK_HEIGHT - 20);
     expect(await chain.incidents(MINUTE)).toEqual([
-      expect.stringMatching(/^critical: .*a has an offline agent; late is not armed: it is in no rollout/),
+      expect.stringMatching(/^critical: .*a has an offline agent; late is not in this rollout/),
     ]);
   });
 

@@ -91,7 +91,7 @@ describe('a node that is offline', () => {
     await chain.moveTo(FORK_HEIGHT);
     expect(await chain.incidents(MINUTE)).toEqual([
       expect.stringMatching(
-        /^critical: .*has reached .* halt there without its release: b is not armed: its agent is offline/,
+        /^critical: .*has reached .* halt there without its release: b has an offline agent and is not armed/,
       ),
     ]);
     expect((await sql('select from incidents')).rowCount).toBe(2);
@@ -116,7 +116,7 @@ describe('a replaced release', () => {
     expect((await upcoming(chain))?.version).toBe('v2.0.1');
     await chain.moveTo(FORK_HEIGHT - 20);
     expect(await chain.incidents(MINUTE)).toEqual([
-      expect.stringContaining('b is not armed with v2.0.1 and stays armed with v2.0.0'),
+      expect.stringContaining('b is skipped by this rollout and stays armed with v2.0.0'),
     ]);
   });
 

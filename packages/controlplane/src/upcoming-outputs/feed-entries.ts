@@ -4,6 +4,8 @@ import { isClosed } from '@hoodcloud/domain/upcoming/upcoming-state';
 import type { Selectable } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { CalendarFeedTimesTable } from '../db/generated/tables.ts';
+import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming } from '../upcoming/read-upcoming.ts';
 
 /** How long a done or cancelled upgrade stays in the feed. */
@@ -20,7 +22,12 @@ export interface FeedEntry {
 }
 
 /** The upgrades that have a time. It records the times that it returns, so that every instance serves the same. */
-export async function feedEntries(db: Db, chain: string | undefined, now: Date): Promise<FeedEntry[]> {
+export async function feedEntries(
+  db: Db,
+  chains: ChainLimits,
+  chain: string | undefined,
+  now: Date,
+): Promise<FeedEntry[]> {
   const upgrades = await readUpcoming(db, { chain, state: 'all' });
   const times = await db.selectFrom('calendar_feed_times').selectAll().execute();
   const published = new Map(times.map((time) => [time.upcoming_id, time]));
@@ -30,7 +37,8 @@ export async function feedEntries(db: Db, chain: string | undefined, now: Date):
     const time = await timeOf(db, upgrade, published.get(upgrade.id), now);
     if (time === undefined) continue;
     const changedAt = new Date(Math.max(time.moved_at.getTime(), Date.parse(upgrade.updated_at)));
-    entries.push({ upgrade, startsAt: time.starts_at, sequence: upgrade.revision + time.moves, changedAt });
+    const live = await withLiveReadiness(db, chains, upgrade);
+    entries.push({ upgrade: live, startsAt: time.starts_at, sequence: upgrade.revision + time.moves, changedAt });
   }
   return entries;
 }

@@ -3,11 +3,12 @@ import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import type { Database } from '../db/database.ts';
 import { route } from '../http/route.ts';
+import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { feedEntries } from './feed-entries.ts';
 import { renderICalendar } from './icalendar.ts';
 
 /** `GET /calendar.ics`. */
-export function feedRoutes(api: FastifyInstance, db: Database): void {
+export function feedRoutes(api: FastifyInstance, db: Database, chains: ChainLimits): void {
   route(api, 'GET', '/calendar.ics', {
     scope: 'read',
     operationId: 'getCalendarFeed',
@@ -22,7 +23,7 @@ export function feedRoutes(api: FastifyInstance, db: Database): void {
     options: { config: { takesCalendarKey: true } },
     handler: async ({ query: { chain_profile_id: chain } }, reply) => {
       const name = chain === undefined ? 'Chain upgrades' : `Upgrades of ${chain}`;
-      const file = await renderICalendar(name, await feedEntries(db, chain, new Date()));
+      const file = await renderICalendar(name, await feedEntries(db, chains, chain, new Date()));
       return reply.type('text/calendar; charset=utf-8').header('cache-control', 'no-store').send(file);
     },
   });

@@ -13,7 +13,7 @@ import { remindOfUpgrades } from './upgrade-reminders.ts';
 export function upcomingOutputsFeature(db: Database, chains: ChainLimits, registry: Registry): Feature {
   return {
     name: 'upcoming-outputs',
-    routes: (api) => feedRoutes(api, db),
+    routes: (api) => feedRoutes(api, db, chains),
     reconcilers: [reminders(db, chains), calendarMetrics(db, chains, registry)],
   };
 }

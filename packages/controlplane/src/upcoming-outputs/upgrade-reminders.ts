@@ -1,6 +1,7 @@
 import { unreadyNodesText } from '@hoodcloud/contracts/http/timed-fork-text';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { isPrepared } from '@hoodcloud/contracts/http/upcoming-manifests';
+import { areInTransition } from '@hoodcloud/domain/fork/ready-condition';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import { oneLine } from '@hoodcloud/domain/text/printable';
@@ -18,9 +19,9 @@ import type { Db } from '../db/database.ts';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { type NewIncident, openIncident, restateIncident } from '../incidents/open-incident.ts';
 import type { ChainLimits } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { type LiveUpgrade, loadLiveUpgrade, withLiveReadiness } from '../upcoming/live-readiness.ts';
 import { readUpcoming, readUpcomingUpgrade } from '../upcoming/read-upcoming.ts';
 import { CALENDAR_ACTOR as actor, type CalendarIncident, readCalendarIncidents } from './calendar-incidents.ts';
-import { type ArmingGaps, loadArmingGaps } from './load-arming-gaps.ts';
 
 const category = 'upgrade_not_ready';
 const HOUR_MS = 3_600_000;
@@ -30,26 +31,28 @@ const NEAR_BLOCKS = 50_000;
 const MOST_GAPS = 3;
 const LONGEST_GAP = 400;
 
-type Upgrade = UpcomingUpgradeView & ArmingGaps;
+type Upgrade = UpcomingUpgradeView & Omit<LiveUpgrade, 'view'>;
 
 /**
- * Keeps one incident open for each upgrade that is not ready. A more urgent step replaces the incident, so that a pager
- * rings again although the last one was acknowledged. The incidents are the only record of what has been raised.
+ * Keeps one incident open for each upgrade that is not ready. A more urgent step or a further broken node replaces the
+ * incident, so that a pager rings again although the last one was acknowledged. The incidents are the only record of
+ * what has been raised.
  * @returns how many reminders were raised or ended
  */
 export async function remindOfUpgrades(tx: Db, chains: ChainLimits, now: Date): Promise<number> {
   const unready: Upgrade[] = [];
-  for (const view of await readUpcoming(tx)) {
-    const upgrade = { ...view, ...(await loadArmingGaps(tx, chains, view)) };
+  for (const stored of await readUpcoming(tx)) {
+    const { view, ...live } = await loadLiveUpgrade(tx, chains, stored);
+    const upgrade = { ...view, ...live };
     if (isUnready(factsOf(upgrade)) && !isMissedFork(upgrade)) unready.push(upgrade);
   }
-  const keys = new Set(unready.flatMap((upgrade) => REMINDER_STEPS.map((step) => keyOf(upgrade, step))));
+  const keys = new Set(unready.flatMap((upgrade) => REMINDER_STEPS.flatMap((step) => keysOf(upgrade, step))));
   const incidents = await readCalendarIncidents(tx, category, [...keys]);
   let changes = 0;
   for (const upgrade of unready) changes += await remind(tx, upgrade, incidents, now.getTime());
   for (const incident of incidents.values()) {
     if (incident.status === 'resolved' || keys.has(incident.dedupe_key)) continue;
-    await resolveIncident(tx, { id: incident.id, actor }, { why: await whyEnded(tx, incident) });
+    await resolveIncident(tx, { id: incident.id, actor }, { why: await whyEnded(tx, chains, incident) });
     changes += 1;
   }
   return changes;
@@ -61,43 +64,57 @@ async function remind(
   incidents: ReadonlyMap<string, CalendarIncident>,
   now: number,
 ): Promise<number> {
-  const reached = REMINDER_STEPS.findLast((step) => incidents.has(keyOf(upgrade, step)));
-  const last = reached && incidents.get(keyOf(upgrade, reached));
-  const step = dueReminder(factsOf(upgrade), reached && last ? lastReminder(reached, last) : null, now);
+  const raised = (step: ReminderStep) => keysOf(upgrade, step).flatMap((key) => incidents.get(key) ?? []);
+  const reached = REMINDER_STEPS.findLast((step) => raised(step).length > 0);
+  const last = reached && raised(reached).sort((a, b) => b.created_at.getTime() - a.created_at.getTime())[0];
+  const broken = upgrade.unready.flatMap(({ id, brokeAt }) => (brokeAt === undefined ? [] : id));
+  // An incident of an earlier release lists no nodes, and is not repeated for that.
+  const listed = (last?.details as { broken_node_ids?: string[] } | undefined)?.broken_node_ids;
+  const known = new Set(listed ?? broken);
+  const reported = broken.filter((id) => known.has(id));
+  const before =
+    reached && last ? { ...lastReminder(reached, last), isOutdated: reported.length < broken.length } : null;
+  const step = dueReminder(factsOf(upgrade), before, now);
   if (step !== null) {
-    const id = await openIncident(tx, incidentOf(upgrade, step));
-    if (last) await resolveIncident(tx, { id: last.id, actor }, { why: 'the upgrade is nearer', replaced_by: id });
+    const [key, spare] = keysOf(upgrade, step);
+    const dedupeKey = before?.open && last?.dedupe_key === key ? spare : key;
+    const id = await openIncident(tx, { ...incidentOf(upgrade, step, broken), dedupeKey });
+    const why = step === reached ? 'another node is not ready' : 'the upgrade is nearer';
+    if (last) await resolveIncident(tx, { id: last.id, actor }, { why, replaced_by: id });
     return 1;
   }
   if (reached && last && last.status !== 'resolved') {
-    const current = incidentOf(upgrade, reached);
-    if (current.summary !== last.summary) await restateIncident(tx, last.id, current);
+    const current = incidentOf(upgrade, reached, reported);
+    if (current.summary !== last.summary || reported.length !== listed?.length)
+      await restateIncident(tx, last.id, current);
   }
   return 0;
 }
 
-function lastReminder({ level }: ReminderStep, { status, resolved_by, resolved_at }: CalendarIncident): LastReminder {
+function lastReminder({ level }: ReminderStep, incident: CalendarIncident): LastReminder {
+  const { status, created_at, resolved_by, resolved_at } = incident;
   const at = resolved_at?.getTime() ?? null;
   const [clearedAt, silencedAt] = resolved_by === actor ? [at, null] : [null, at];
-  return { level, open: status !== 'resolved', clearedAt, silencedAt };
+  return { level, open: status !== 'resolved', openedAt: created_at.getTime(), clearedAt, silencedAt };
 }
 
 function factsOf(upgrade: Upgrade): ReminderFacts {
-  const { state, height, due_at, expected_at, manifests, rollouts, draft, gaps, current_height } = upgrade;
-  const breaks = gaps.flatMap(({ brokeAt }) => brokeAt ?? []);
+  const { state, height, due_at, expected_at, manifests, rollouts, draft, unready, current_height } = upgrade;
+  const breaks = unready.flatMap(({ brokeAt }) => brokeAt ?? []);
   const isFewBlocks = height !== null && current_height !== null && height - current_height <= NEAR_BLOCKS;
   return {
     state,
-    prepared: isPrepared(upgrade) && gaps.length === 0,
+    prepared: isPrepared(upgrade) && unready.length === 0,
     dated: height !== null || due_at !== null,
     hasBinary:
       // A node that cannot tell is often just restarting, so it is given the time that a staging gets.
       upgrade.timed_fork?.not_ready.every(({ status }) => status === 'unknown') ??
       (state !== 'needs_binary' && (manifests.length > 0 || rollouts.length > 0 || draft?.usable === true)),
     expectedAt: expected_at === null ? null : Date.parse(expected_at),
-    mayBeNear: isFewBlocks || (current_height === null && gaps.length > 0),
+    mayBeNear: isFewBlocks || (current_height === null && unready.length > 0),
     brokeAt: breaks.length === 0 ? null : breaks.reduce((one, other) => Math.max(one, other)),
-    isLeftAtFork: isAtFork(upgrade) && gaps.some(({ halts }) => halts),
+    isLeftAtFork: isAtFork(upgrade) && unready.some(({ halts }) => halts),
+    isInTransition: areInTransition(unready),
     changedAt: Math.max(Date.parse(upgrade.updated_at), upgrade.startedAt),
     stateChangedAt: Date.parse(upgrade.state_changed_at),
   };
@@ -113,12 +130,16 @@ function isMissedFork({ state, timed_fork }: UpcomingUpgradeView): boolean {
   return state === 'missed' && timed_fork !== undefined;
 }
 
-/** An upgrade that is moved to another height or deadline starts over. */
-function keyOf({ id, height, due_at }: UpcomingUpgradeView, { level }: ReminderStep): string {
-  return `${category}:${id}:${height ?? due_at}:${level}`;
+/**
+ * An upgrade that is moved to another height or deadline starts over. A step has a spare key, because a reminder is
+ * opened before the one that it replaces is resolved.
+ */
+function keysOf({ id, height, due_at }: UpcomingUpgradeView, { level }: ReminderStep): [string, string] {
+  const key = `${category}:${id}:${height ?? due_at}:${level}`;
+  return [key, `${key}:again`];
 }
 
-function incidentOf(upgrade: Upgrade, step: ReminderStep): NewIncident {
+function incidentOf(upgrade: Upgrade, step: ReminderStep, broken: readonly string[]): Omit<NewIncident, 'dedupeKey'> {
   const { id, name, height, due_at, expected_at, title } = upgrade;
   const at = height === null ? `at ${due_at}` : `at height ${height}`;
   const soon =
@@ -135,26 +156,29 @@ function incidentOf(upgrade: Upgrade, step: ReminderStep): NewIncident {
     category,
     severity: step.severity,
     chain: upgrade.chain_profile_id,
-    dedupeKey: keyOf(upgrade, step),
     summary: `${upgrade.chain_profile_id}: ${messageOf(why)}${named} See hoodctl upcoming show ${id.slice(0, 8)}.${titled}`,
     reason: why,
     actor,
-    details: { upcoming_id: id, chain_profile_id: upgrade.chain_profile_id },
+    details: { upcoming_id: id, chain_profile_id: upgrade.chain_profile_id, broken_node_ids: broken },
   };
 }
 
-function whatIsMissing({ gaps, readiness }: Upgrade): string {
-  if (gaps.length === 0) return oneLine(readiness);
-  const named = gaps
+/** The nodes that broke last come first, so that a repeated reminder names what is new. */
+function whatIsMissing({ unready, readiness }: Upgrade): string {
+  if (unready.length === 0) return oneLine(readiness);
+  const rank = ({ brokeAt, isInTransition }: Upgrade['unready'][number]) => brokeAt ?? (isInTransition ? -2 : -1);
+  const named = unready
+    .toSorted((one, other) => rank(other) - rank(one))
     .slice(0, MOST_GAPS)
-    .map(({ text }) => oneLine(maskUrlSecrets(text).slice(0, LONGEST_GAP)).replace(/\.$/, ''));
-  return [...named, ...(gaps.length > MOST_GAPS ? [`and ${gaps.length - MOST_GAPS} more`] : [])].join('; ');
+    .flatMap(({ condition }) => condition.reason ?? [])
+    .map((why) => oneLine(maskUrlSecrets(messageOf(why)).slice(0, LONGEST_GAP)).replace(/\.$/, ''));
+  return [...named, ...(unready.length > MOST_GAPS ? [`and ${unready.length - MOST_GAPS} more`] : [])].join('; ');
 }
 
-async function whyEnded(tx: Db, { details }: CalendarIncident): Promise<string> {
+async function whyEnded(tx: Db, chains: ChainLimits, { details }: CalendarIncident): Promise<string> {
   const upgrade = await readUpcomingUpgrade(tx, (details as { upcoming_id: string }).upcoming_id);
   if (upgrade === null) return 'the upgrade is no longer in the calendar';
   if (isClosed(upgrade.state) || isMissedFork(upgrade)) return `the upgrade is ${upcomingStateText(upgrade.state)}`;
-  if (isPrepared(upgrade)) return 'the upgrade is ready';
+  if (isPrepared(await withLiveReadiness(tx, chains, upgrade))) return 'the upgrade is ready';
   return upgrade.state === 'proposed' ? 'the proposal has changed' : 'the date of the upgrade has changed';
 }

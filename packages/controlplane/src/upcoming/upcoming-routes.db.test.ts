@@ -115,10 +115,8 @@ describe('a governance plan', () => {
     await query('update nodes set height = 101 where chain_profile_id = $1', chain);
     await govern([], { withdrawMissing: true, atHeight: 101 });
     expect(await calendar()).toEqual([]);
-    const states = ['proposed', 'needs_binary', 'scheduled', 'ready', 'staged', 'running', 'done'];
-    expect(await changes()).toEqual(
-      states.map((state) => `${state} by ${state === 'ready' ? 'key:test' : 'system:calendar'}`),
-    );
+    const states = ['proposed', 'needs_binary', 'scheduled', 'staged', 'running', 'done'];
+    expect(await changes()).toEqual(states.map((state) => `${state} by system:calendar`));
   });
 
   it('is cancelled when it disappears before its height, and keeps its rollout', async () => {
@@ -221,7 +219,7 @@ it('lists an operator’s fork manifest by itself, soonest first and in pages', 
   await announce('later', { plan: 'v4', height: 900 });
   await api.writeConfig(`upgrades/${chain}/v3.yaml`, `upgrade_id: v3\n${fields}${target}`);
   expect(await calendar()).toMatchObject([
-    { name: 'v3', state: 'ready', announcements: [] },
+    { name: 'v3', state: 'scheduled', announcements: [] },
     { name: 'v4' },
     { name: 'v1.0.1' },
   ]);

@@ -95,7 +95,7 @@ export function upcomingRoutes(api: FastifyInstance, db: Database, files: Adopti
       const { id: chain, key } = request.params;
       if (!(await (await files.chains.latest(chain)).chains.chains()).includes(chain)) throw notFound('chain', chain);
       const announcing = { ...request.body, chain, key, actor: actorOf(request) };
-      return mutate(db, reply, 200, (tx) => announce(tx, files, announcing));
+      return mutate(db, reply, 200, async (tx) => withLiveReadiness(tx, chains, await announce(tx, files, announcing)));
     },
   });
   route(api, 'POST', '/upcoming-upgrades/:id/manifest', {
@@ -123,9 +123,10 @@ export function upcomingRoutes(api: FastifyInstance, db: Database, files: Adopti
     ...mutationSchema,
     body: adoptDraftSchema,
     response,
-    handler: mutation(db, 200, (tx, request) =>
-      adoptDraft(tx, files, request.params.id, { ...request.body, actor: actorOf(request) }),
-    ),
+    handler: mutation(db, 200, async (tx, request) => {
+      const adoption = { ...request.body, actor: actorOf(request) };
+      return withLiveReadiness(tx, chains, await adoptDraft(tx, files, request.params.id, adoption));
+    }),
   });
   for (const control of ['dismiss', 'restore'] as const) {
     route(api, 'POST', `/upcoming-upgrades/:id/${control}`, {
@@ -135,9 +136,10 @@ export function upcomingRoutes(api: FastifyInstance, db: Database, files: Adopti
       ...mutationSchema,
       body: dismissUpcomingSchema,
       response,
-      handler: mutation(db, 200, (tx, request) =>
-        dismissUpcoming(tx, files, { ...request.params, ...request.body, control, actor: actorOf(request) }),
-      ),
+      handler: mutation(db, 200, async (tx, request) => {
+        const order = { ...request.params, ...request.body, control, actor: actorOf(request) };
+        return withLiveReadiness(tx, chains, await dismissUpcoming(tx, files, order));
+      }),
     });
   }
 }

@@ -27,7 +27,7 @@ const STATE_TONES: Readonly<Record<UpcomingState, string>> = {
 /** `ready` says only that there is a binary, and `staged` that staging has begun. Green means that nothing is left to do. */
 export function toneOf(upgrade: Pick<UpcomingUpgradeView, 'state' | 'prepared' | 'height' | 'due_at'>): string {
   const { state, prepared, height, due_at } = upgrade;
-  if (prepared && (state === 'ready' || state === 'staged')) return 'good';
+  if (prepared && (state === 'scheduled' || state === 'ready' || state === 'staged')) return 'good';
   return state === 'ready' && height === null && due_at === null ? 'quiet' : STATE_TONES[state];
 }
 

@@ -382,6 +382,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   fork_handed_over: 'the other rollout has its own reasons',
   restart_in_turn: "shown with the node's staging",
   restart_unhealthy: "shown with the node's staging",
+  fork_not_ready: 'describes a condition',
   fork_reached: 'describes an incident',
   release_replaced: 'the other rollout has its own reasons',
   crossed_with_earlier_release: 'the other rollout has its own reasons',

@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { NODE_UPGRADE_STATUSES } from '../state/node-upgrade-status.ts';
 import { ROLLOUT_STATUSES } from '../state/rollout-status.ts';
 import type { ForkPosition } from './fork-position.ts';
-import { type ForkNodeFacts, type ForkSituation, forkProblemOf, forkStageOf, nodeReadiness } from './fork-readiness.ts';
-import { STAGE_GOALS, STAGE_STATES } from './staging.ts';
+import { type ForkNodeFacts, forkProblemOf, forkStageOf } from './fork-readiness.ts';
+import { type ForkSituation, forkReady } from './ready-condition.ts';
+import { ARMED_FOR_MS, STAGE_GOALS, STAGE_STATES } from './staging.ts';
 
 const NOW = 1_000_000;
 const LONG_AGO = NOW - 120_000;
@@ -18,6 +19,7 @@ function judge(
   phase: ForkSituation['phase'],
   { position, ...changes }: Changes,
   goal: ForkSituation['goal'] = 'armed',
+  isReconnecting = false,
 ) {
   const chainHeight = CHAIN_HEIGHTS[phase];
   const node: ForkNodeFacts = {
@@ -28,7 +30,11 @@ function judge(
   const moment = { fork, chainHeight, hasContinued: phase === 'after', now: NOW };
   const stage = forkStageOf(node, moment);
   const problem = forkProblemOf(node, stage, moment);
-  return { stage, problem, ...nodeReadiness({ ...node, stage, problem }, { fork, goal, phase }) };
+  const ready = forkReady(
+    { ...node, stage, problem },
+    { ...moment, goal, phase, isReconnecting, blockIntervalMs: 6000 },
+  );
+  return { stage, problem, ...ready, isReady: ready.condition.status === 'true' };
 }
 
 const OUTSIDE = { status: null, stageState: null } as const;
@@ -96,6 +102,55 @@ describe('before the height', () => {
       }),
       { seed: 1, numRuns: 1500 },
     );
+  });
+});
+
+describe('a node that is not ready', () => {
+  const stopped = { down: true, heightGrewAt: LONG_AGO };
+
+  it.each<[boolean, Changes]>([
+    [true, { position: { down: true } }],
+    [false, { position: stopped }],
+    [true, { position: stopped, isRestarting: true }],
+    [true, { position: { height: 40 }, isSyncing: true }],
+    [false, { position: { height: 20 }, isSyncing: true }],
+    [false, { position: { binaryChanged: true }, runsTarget: true }],
+    [false, { status: 'failed' }],
+  ])('is in transition (%s) with %j', (expected, changes) => {
+    expect(judge('before', changes).isInTransition).toBe(expected);
+  });
+
+  it('has lost its arming whatever else goes on, and an outage alone breaks nothing', () => {
+    const losses: Changes[] = [
+      { stageState: 'staged' },
+      { stageGoal: 'staged' },
+      { rolloutStatus: 'paused' },
+      { status: 'skipped' },
+      { stageChangedAt: NOW - ARMED_FOR_MS },
+    ];
+    const flag = fc.boolean();
+    const facts = fc.record({
+      online: flag,
+      isBusy: flag,
+      isRestarting: flag,
+      isStandby: flag,
+      position: fc.constantFrom({}, stopped),
+    });
+    const property = fc.property(fc.constantFrom(...losses), facts, flag, (loss, node, isReconnecting) => {
+      expect(judge('before', { ...node, ...loss, wasArmed: true }, 'armed', isReconnecting)).toMatchObject({
+        condition: { status: 'false' },
+        halts: true,
+        isInTransition: false,
+        brokeAt: expect.any(Number),
+      });
+      const cutOff = judge('before', { ...node, wasArmed: true, online: false }, 'armed', isReconnecting);
+      expect([cutOff.condition.status, cutOff.isInTransition, cutOff.brokeAt]).toEqual([
+        'unknown',
+        isReconnecting,
+        undefined,
+      ]);
+    });
+    fc.assert(property, { seed: 1, numRuns: 500 });
   });
 });
 

@@ -47,6 +47,14 @@ export interface ForkNodeFacts {
   /** What its agent was last asked to prepare. */
   readonly stageGoal?: StageGoal | null;
   readonly stageError?: string | null;
+  /** Only a person can end the error. */
+  readonly stageErrorPermanent?: boolean;
+  /** Epoch milliseconds. */
+  readonly stageChangedAt?: number | null;
+  /** It has been armed for this fork, by this rollout or one that it replaces. */
+  readonly wasArmed?: boolean;
+  /** It is in its restart for the halt height, or in the health check after it. */
+  readonly isRestarting?: boolean;
   /** The status of the rollout; `running` if omitted. */
   readonly rolloutStatus?: RolloutStatus;
   /** An operator has held it, or pinned it to another version. */
@@ -90,7 +98,7 @@ export interface ForkMoment {
 }
 
 /** Long enough for a swap and the heartbeats around it. */
-const STUCK_AFTER_MS = 60_000;
+export const STUCK_AFTER_MS = 60_000;
 /** A node whose height stands still is not yet behind by this many blocks. */
 const TOLERATED_LAG = 5;
 
@@ -105,7 +113,7 @@ function isLeftOut(status: ForkNodeFacts['status']): status is 'skipped' | null 
 }
 
 /** Whether the rollout has gone on without the node, and left it armed. */
-function isLeftArmed({ statusReason, stageState, stageGoal }: ForkNodeFacts): boolean {
+export function isLeftArmed({ statusReason, stageState, stageGoal }: ForkNodeFacts): boolean {
   return statusReason === 'stopped_before_fork' && stageState === 'armed' && stageGoal === 'armed';
 }
 
@@ -178,6 +186,7 @@ function obstacleToSwap(node: ForkNodeFacts): ForkProblem | null {
   const { status, stageState, rolloutStatus = 'running' } = node;
   if (isLeftOut(status) && node.runsTarget) return 'installed_early';
   if (isLeftArmed(node)) return node.stageError ? 'armed_with_error' : null;
+  if (rolloutStatus === 'canceled') return 'rollout_ended';
   if (isLeftOut(status)) return status === null ? 'not_in_rollout' : 'skipped';
   if (stageState === 'not_ready') return 'staging_failed';
   if (status !== 'pending' || stageState === 'activated') return null;
@@ -209,70 +218,18 @@ export interface JudgedForkNode extends ForkNodeFacts {
   readonly problem: ForkProblem | null;
 }
 
-/** Where a node without a problem stands, and whether that is all that it can do for now. */
-const STATES = {
-  staging: { isReady: false, text: 'is downloading and verifying the release' },
-  unstaged: { isReady: false, text: 'does not have the release yet' },
-  busy: { isReady: false, text: 'is being upgraded by another rollout' },
-  unarmed: { isReady: false, text: 'has the release but is not armed' },
-  disarming: { isReady: false, text: 'is being disarmed' },
-  online: { isReady: true, text: 'is online; the rollout upgrades it at the height' },
-  staged: { isReady: true, text: 'has the release; the rollout swaps it at the height' },
-  armed: { isReady: true, text: 'is armed and swaps by itself at the height' },
-  standby: { isReady: true, text: 'is a stopped standby and has the release' },
-  approaching: { isReady: false, text: 'has not halted for the fork yet' },
-  swapping: { isReady: false, text: 'has halted and is being swapped' },
-  ahead: { isReady: false, text: 'has the new binary, but the chain is not known to be at the fork' },
-  starting: { isReady: false, text: 'has the new binary and is starting or migrating' },
-  swapped: { isReady: true, text: 'runs the new binary' },
-  catching_up: { isReady: false, text: 'runs the new binary and has not passed the fork yet' },
-  crossed: { isReady: true, text: 'has crossed the fork' },
-} as const;
-
-/** The fork as a whole, as far as a node's readiness depends on it. */
-export interface ForkSituation {
-  readonly fork: Fork;
-  readonly goal: ForkGoal;
-  readonly phase: 'before' | 'halted' | 'after';
-}
-
-export interface NodeReadiness {
-  readonly isReady: boolean;
-  /** Follows the node's name. */
-  readonly text: string;
-}
-
-/** Before the height, a ready node will swap. While the chain is halted, it has swapped. Afterwards, it has crossed. */
-export function nodeReadiness(node: JudgedForkNode, situation: ForkSituation): NodeReadiness {
-  if (node.problem !== null) return { isReady: false, text: FORK_PROBLEMS[node.problem] };
-  return STATES[stateOf(node, situation)];
-}
-
-function stateOf(node: JudgedForkNode, { fork, goal, phase }: ForkSituation): keyof typeof STATES {
-  const { stage } = node;
-  if (stage === 'halted') return 'swapping';
-  if (standsBy(node, stage) && (stage === 'swapped' || (node.stageGoal ?? 'armed') === 'armed')) return 'standby';
-  if (stage === 'swapped') {
-    if (node.position.down || node.reading?.answers === false) return 'starting';
-    if (phase !== 'after') return phase === 'halted' ? 'swapped' : 'ahead';
-    return hasCrossed(node, stage, fork) ? 'crossed' : 'catching_up';
-  }
-  if (node.isBusy) return 'busy';
-  if (stage === 'waiting' && goal !== 'waiting') return node.stageState === 'staging' ? 'staging' : 'unstaged';
-  if (stage === 'staged' && goal === 'armed') return 'unarmed';
-  if (stage === 'armed' && (node.stageGoal ?? 'armed') !== 'armed') return 'disarming';
-  if (phase !== 'before') return 'approaching';
-  return stage === 'waiting' ? 'online' : stage;
+/** Follows the node's name; null if it has no problem. */
+export function problemText({ problem, stageError }: JudgedForkNode): string | null {
+  return problem === 'armed_with_error' ? `is armed, but ${stageError}` : problem && FORK_PROBLEMS[problem];
 }
 
 const NAMED_NODES = 3;
 
 /** The nodes' problems as one sentence; empty if there is none. Of many, each problem is named with its first node. */
 export function problemsText(nodes: readonly JudgedForkNode[]): string {
-  const troubled = nodes.flatMap(({ name, problem, stageError }) => {
-    if (problem === null) return [];
-    return { name, problem: problem === 'armed_with_error' ? `is armed, but ${stageError}` : FORK_PROBLEMS[problem] };
-  });
+  const troubled = nodes.flatMap((node) =>
+    node.problem === null ? [] : { name: node.name, problem: problemText(node) },
+  );
   if (troubled.length === 0) return '';
   const groups =
     troubled.length <= NAMED_NODES

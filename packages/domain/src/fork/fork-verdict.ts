@@ -4,18 +4,17 @@ import { type ConsensusRound, hasQuorum, percentText, votedShare } from './conse
 import type { Fork } from './fork.ts';
 import { UNREPORTED_BLOCKS } from './fork-position.ts';
 import {
-  type ForkGoal,
   type ForkMoment,
   type ForkNodeFacts,
   forkProblemOf,
   forkStageOf,
   isBeyondFork,
   type JudgedForkNode,
-  nodeReadiness,
   problemsText,
   runsNewBinary,
   standsBy,
 } from './fork-readiness.ts';
+import { type ForkReadiness, type ForkSituation, forkReady } from './ready-condition.ts';
 
 export const FORK_VERDICTS = [
   'not_ready',
@@ -34,19 +33,17 @@ export interface ForkVerdict {
   readonly sentence: string;
 }
 
-export interface ForkFacts {
-  readonly fork: Fork;
-  readonly goal: ForkGoal;
+export interface ForkFacts<Node = ForkNodeFacts> extends Pick<ForkSituation, 'fork' | 'goal' | 'isReconnecting'> {
   readonly chain: ChainFacts;
-  readonly nodes: readonly ForkNodeFacts[];
+  readonly nodes: readonly Node[];
 }
 
-export type ForkNode = JudgedForkNode;
+export type ForkNode = JudgedForkNode & { readonly readiness: ForkReadiness };
 
-export interface ForkState {
-  readonly phase: 'before' | 'halted' | 'after';
+export interface ForkState<Node = ForkNodeFacts> {
+  readonly phase: ForkSituation['phase'];
   readonly chainHeight: number | null;
-  readonly nodes: readonly ForkNode[];
+  readonly nodes: readonly (Node & ForkNode)[];
   /** The median view of the swapped nodes that are not cut off, while the chain is halted; null if none has one. */
   readonly votes: { readonly round: ConsensusRound; readonly seenBy: string } | null;
   readonly verdict: ForkVerdict;
@@ -56,31 +53,34 @@ export interface ForkState {
  * Where a fork stands, and whose turn it is: ours, or that of the other validators.
  * @param now epoch milliseconds
  */
-export function evaluateFork(facts: ForkFacts, now: number): ForkState {
-  const { fork, chain } = facts;
+export function evaluateFork<Node extends ForkNodeFacts>(facts: ForkFacts<Node>, now: number): ForkState<Node> {
+  const { fork, chain, goal, isReconnecting } = facts;
   const chainHeight = heightWithReference(facts);
   // A chain can halt again a few blocks after a fork. A reference that is ahead shows that only our nodes did.
   const isMoving = !isHalted(chain, now) || isBeyondFork(chainHeight, { height: chain.bestHeight ?? 0 });
   const moment: ForkMoment = { fork, chainHeight, hasContinued: isMoving && isBeyondFork(chainHeight, fork), now };
-  const nodes = facts.nodes.map((node) => {
+  const judged = facts.nodes.map((node) => {
     const stage = forkStageOf(node, moment);
     // V8 copies slowly when fields follow a spread, which shows at 10,000 nodes.
     return { stage, problem: forkProblemOf(node, stage, moment), ...node };
   });
-  const stopped = nodes.filter(({ stage }) => stage === 'halted' || stage === 'swapped').length;
+  const stopped = judged.filter(({ stage }) => stage === 'halted' || stage === 'swapped').length;
   // One node that calls itself halted must not end the countdown for a chain that is far from the fork.
   const isNear = chainHeight === null || chainHeight >= fork.height - UNREPORTED_BLOCKS;
-  const isReached = (chainHeight ?? 0) >= fork.height || stopped >= (isNear ? 1 : Math.min(2, nodes.length) || 1);
-  if (!isReached) return { phase: 'before', chainHeight, nodes, votes: null, verdict: verdictBefore(nodes, facts) };
+  const isReached = (chainHeight ?? 0) >= fork.height || stopped >= (isNear ? 1 : Math.min(2, judged.length) || 1);
+  const phase = !isReached ? 'before' : moment.hasContinued ? 'after' : 'halted';
+  const situation: ForkSituation = { ...moment, goal, phase, isReconnecting, blockIntervalMs: chain.blockIntervalMs };
+  const nodes = judged.map((node) => Object.assign(node, { readiness: forkReady(node, situation) }));
+  if (phase === 'before') return { phase, chainHeight, nodes, votes: null, verdict: verdictBefore(nodes, facts) };
   const needed = nodes.filter((node) => node.problem !== null || !standsBy(node, node.stage));
-  if (moment.hasContinued) {
+  if (phase === 'after') {
     const standbys = nodes.filter((node) => node.stage === 'armed' && standsBy(node, node.stage)).length;
-    return { phase: 'after', chainHeight, nodes, votes: null, verdict: verdictAfter(needed, standbys) };
+    return { phase, chainHeight, nodes, votes: null, verdict: verdictAfter(needed, standbys) };
   }
   const views = viewsOfVotes(needed, fork);
   const votes = median(views, ({ round }) => votedShare(round));
   const verdict = verdictWhileHalted(needed, votes?.round ?? null) ?? verdictOnOthers(needed, views, votes, moment);
-  return { phase: 'halted', chainHeight, nodes, votes, verdict };
+  return { phase, chainHeight, nodes, votes, verdict };
 }
 
 /** Hosts relay the reference, so one of them does not speak for it against two others. */
@@ -116,10 +116,10 @@ function ownPower(nodes: readonly ForkNode[]): bigint | null {
   return sum;
 }
 
-function verdictBefore(nodes: readonly ForkNode[], { fork, goal }: ForkFacts): ForkVerdict {
+function verdictBefore(nodes: readonly ForkNode[], { goal }: ForkFacts): ForkVerdict {
   if (nodes.length === 0)
     return warning('not_ready', 'Not ready for the fork: no node of the chain runs this component.');
-  const late = nodes.filter((node) => !nodeReadiness(node, { fork, goal, phase: 'before' }).isReady).length;
+  const late = nodes.filter(({ readiness }) => readiness.condition.status !== 'true').length;
   const word = goal === 'waiting' ? 'online' : goal;
   if (late === 0) return info('ready', `Ready for the fork: ${nodes.length} of ${count(nodes.length)} ${word}.`);
   const ready = `Not ready for the fork: ${nodes.length - late} of ${count(nodes.length)} ${word}.`;

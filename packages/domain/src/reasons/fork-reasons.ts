@@ -14,6 +14,7 @@ export const FORK_REASONS = {
     severity: 'info',
     sentence: 'The agents switch versions on their own at height {height}: {armed} of {count nodes} are armed.',
   },
+  fork_not_ready: { severity: 'warning', sentence: '{node} {what}.' },
   chain_yielded: {
     severity: 'info',
     sentence: 'Another rollout has the chain for now. Armed nodes stay armed, and this rollout continues afterwards.',

@@ -39,8 +39,8 @@ describe('the state of a plan', () => {
     ['needs_binary: no binary yet', { announcements: [planned('v2', 100)] }],
     ['needs_binary: no checksum yet', { announcements: [planned('v2', 100, { draft: draftOf(null) })] }],
     ['scheduled: draft ready to adopt', PLAN],
-    ['ready: manifest ready, no rollout yet', { manifests: [manifestOf('own')] }],
-    ['ready: rollout not started', { ...PLAN, rollouts: [rolloutOf([], { status: 'pending', underway: false })] }],
+    ['scheduled: manifest ready, no rollout yet', { manifests: [manifestOf('own')] }],
+    ['scheduled: rollout not started', { ...PLAN, rollouts: [rolloutOf([], { status: 'pending', underway: false })] }],
     ['staged: staged on 1 of 2', { ...PLAN, rollouts: [rolloutOf(['staged', 'waiting'])] }],
     ['staged: staged on 2 of 2', { rollouts: [rolloutOf(['staged', 'staged'])] }],
     ['running: upgraded on 1 of 2', { ...halted, rollouts: [rolloutOf(['upgraded', 'upgrading'])] }],
@@ -62,9 +62,11 @@ describe('the state of a plan', () => {
     expect(lines(...steps)).toEqual([`v2@100 ${line}`]);
   });
 
-  it('is prepared only when running rollouts have staged every node', () => {
-    const prepared = (...args: Parameters<typeof rolloutOf>) =>
-      after({ ...PLAN, rollouts: [rolloutOf(...args)] }).entries[0].prepared;
+  it('is not prepared by staging alone, as an upgrade with a deadline is', () => {
+    expect(after({ ...PLAN, rollouts: [rolloutOf(['staged', 'staged'])] }).entries[0].prepared).toBe(false);
+    const announcements = [said('api', 'due', { version: 'v2.0.0', dueAt: NOW + 1 })];
+    const prepared = (...[nodes, more]: Parameters<typeof rolloutOf>) =>
+      after({ announcements, rollouts: [rolloutOf(nodes, { plan: null, height: null, ...more })] }).entries[0].prepared;
     expect(prepared(['staged', 'staged'])).toBe(true);
     expect(prepared(['staged', 'waiting'])).toBe(false);
     expect(prepared(['staged'])).toBe(false);

@@ -37,6 +37,7 @@ export interface CalendarEntry extends Omit<StoredEntry, 'id'> {
   readonly prerelease: boolean;
   readonly dueAt: number | null;
   readonly readiness: string;
+  /** False for an open fork, whose nodes' `ForkReady` conditions decide this when the entry is read. */
   readonly prepared: boolean;
   readonly progress: FleetProgress;
   /** The types of the nodes that it concerns. */
@@ -108,11 +109,16 @@ export function evaluateUpgrade(
     previous?.key !== key || (previous.status !== 'scheduled' && status === 'scheduled') || active.length > 0;
   const dismissedBy = isNews ? null : previous.dismissedBy;
   const withdrawn = status === 'cancelled' || isVoteOver ? 'withdrawn' : null;
+  const forkRelease = facts.installedAhead?.includes(binary)
+    ? null
+    : forkReleaseOf(upgrade, standing, draft, facts.schemes?.[binary]);
+  const isCovered = forkRelease === null && progress.total > 0 && progress.prepared === progress.total;
   const input: StateInput = {
     previous: previous?.key === key ? previous.state : null,
     cancelCause: overruled ?? withdrawn ?? (dismissedBy === null ? null : 'dismissed'),
     undecided: status === 'proposed' || lacksHeight,
     hasDate: (height ?? deadline) !== null,
+    isFork: height !== null && (forkRelease !== null || !onlyRollouts),
     overdueMs: reachedAt === null ? null : now - reachedAt,
     onlyRollouts,
     hasManifest: own.manifests.length > 0,
@@ -138,15 +144,13 @@ export function evaluateUpgrade(
     prerelease: announced.some(({ prerelease }) => prerelease) || isPrerelease(version ?? ''),
     dueAt: deadline ?? (height === null ? ((onlyRollouts ? own.rollouts : active).at(-1)?.startAt ?? null) : null),
     readiness: readinessOf(state, input, draft?.problems.find(({ stops }) => stops)?.code ?? null),
-    prepared: state === 'done' || (state !== 'cancelled' && progress.total > 0 && progress.prepared === progress.total),
+    prepared: state === 'done' || (state !== 'cancelled' && isCovered),
     progress,
     nodeTypes: inUpgradeOrder(nodes.map(({ nodeType }) => nodeType)),
     announcements: claims.flatMap(({ announcement }) => announcement ?? []),
     standing: announced,
     draft,
-    forkRelease: facts.installedAhead?.includes(binary)
-      ? null
-      : forkReleaseOf(upgrade, standing, draft, facts.schemes?.[binary]),
+    forkRelease,
     problems: [...own.problems, ...problems, ...platformGaps(draft, progress.behind)],
     manifests: own.manifests,
     rollouts: claims.flatMap(({ rollout }) => rollout ?? []).sort(oldestFirst),

@@ -9,7 +9,7 @@ export interface FleetProgress {
   /** Includes the upgraded nodes. */
   readonly staged: number;
   readonly upgraded: number;
-  /** Upgraded, or in a running rollout that has staged them if it stages. */
+  /** Upgraded, or in a running rollout that has staged them if it stages. That is not enough for a fork: see `forkReady`. */
   readonly prepared: number;
   /** The nodes that are not upgraded. */
   readonly behind: readonly FleetComponent[];

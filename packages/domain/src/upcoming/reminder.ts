@@ -28,6 +28,8 @@ const SETTLE_MS = 2 * MINUTE_MS;
 const MOST_DELAY_MS = 15 * MINUTE_MS;
 /** An upgrade that was ready and no longer is repeats its reminder at most this often. */
 const REPEAT_MS = 10 * MINUTE_MS;
+/** Nodes that break within this time of a reminder are collected into the next one. */
+const GROUP_MS = 30_000;
 /** Long enough for the calendar to notice that a node has become ready. */
 const LEAST_DELAY_MS = 5_000;
 
@@ -47,6 +49,8 @@ export interface ReminderFacts {
   readonly brokeAt?: number | null;
   /** The chain has come to the fork's height, and a node is not armed. */
   readonly isLeftAtFork?: boolean;
+  /** Every node that is not ready is restarting, reconnecting or in its swap. */
+  readonly isInTransition?: boolean;
   readonly changedAt: number;
   readonly stateChangedAt: number;
 }
@@ -55,6 +59,9 @@ export interface ReminderFacts {
 export interface LastReminder {
   readonly level: number;
   readonly open: boolean;
+  readonly openedAt?: number;
+  /** A node has broken that it did not report. */
+  readonly isOutdated?: boolean;
   /** When it ended because nothing was missing any more. Null if it is open, or if a person resolved it. */
   readonly clearedAt: number | null;
   /** When a person resolved it. */
@@ -70,16 +77,19 @@ export function isUnready({ state, prepared, dated, hasBinary }: ReminderFacts):
 
 /** The reminder to raise now, if any. Levels only rise, so an estimate that jitters around a step repeats nothing. */
 export function dueReminder(facts: ReminderFacts, last: LastReminder | null, now: number): ReminderStep | null {
+  if (facts.isInTransition) return null;
+  const hasNews = last?.open && last.isOutdated && now - (last.openedAt ?? 0) >= shortened(GROUP_MS, facts, now);
   if (facts.isLeftAtFork && isUnready(facts)) {
-    return last?.level === AT_THE_FORK.level && last.clearedAt === null ? null : AT_THE_FORK;
+    return last?.level === AT_THE_FORK.level && last.clearedAt === null && !hasNews ? null : AT_THE_FORK;
   }
   // An upgrade may be missed when it is first seen, long after anything could have been done.
   const step = isUnready(facts) && facts.state !== 'missed' ? stepOf(facts, now) : null;
   if (step === null) return null;
-  if (last?.open) return step.level > last.level ? step : null;
+  const highest = REMINDER_STEPS[Math.max(step.level, last?.level ?? 0)] ?? step;
+  if (last?.open) return step.level > last.level || hasNews ? highest : null;
   const { brokeAt = null } = facts;
   const isSilenced = last !== null && last.clearedAt === null && (last.silencedAt ?? now) >= (brokeAt ?? 0);
-  if (brokeAt !== null && !isSilenced) return REMINDER_STEPS[Math.max(step.level, last?.level ?? 0)] ?? step;
+  if (brokeAt !== null && !isSilenced) return highest;
   if (isInProgress(facts, step, now)) return null;
   if (last === null || step.level > last.level) return step;
   const repeats = last.clearedAt !== null && now - last.clearedAt >= shortened(REPEAT_MS, facts, now);

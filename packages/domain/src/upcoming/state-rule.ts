@@ -12,6 +12,8 @@ export interface StateInput {
   /** It is being voted on, or its plan has no height yet. */
   readonly undecided: boolean;
   readonly hasDate: boolean;
+  /** It is a fork at a height, for which a known release makes no node ready. */
+  readonly isFork: boolean;
   /** How long ago its height or deadline was reached; null if it was not. */
   readonly overdueMs: number | null;
   /** Nothing but its rollouts says that there is an upgrade. */
@@ -34,7 +36,7 @@ export function stateOf(input: StateInput): UpcomingState {
   const isLate = overdueMs !== null && overdueMs >= MISSED_AFTER_MS && input.progress.behind.length > 0;
   if (isLate || (onlyRollouts && active.length === 0)) return 'missed';
   if (active.some(({ stage, targets }) => stage && targets.length > 0)) return 'staged';
-  if (hasManifest || active.length > 0) return 'ready';
+  if (hasManifest || active.length > 0) return input.isFork ? 'scheduled' : 'ready';
   if (!hasUsableDraft) return 'needs_binary';
   return hasDate ? 'scheduled' : 'ready';
 }

@@ -1,5 +1,7 @@
+import type { Fork } from '@hoodcloud/domain/fork/fork';
 import type { ForkPosition } from '@hoodcloud/domain/fork/fork-position';
 import { type ForkNodeFacts, type ForkReading, isBeyondFork } from '@hoodcloud/domain/fork/fork-readiness';
+import { evaluateFork, type ForkState } from '@hoodcloud/domain/fork/fork-verdict';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { compareBaseVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import { isSameVersion } from '@hoodcloud/domain/release/find/version-scheme';
@@ -8,11 +10,12 @@ import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { storedReason } from '../../http/views.ts';
 import { DOWN_AS } from '../../nodes/down-as.ts';
-import { HEARTBEAT_MS, isOnline } from '../../nodes/liveness.ts';
+import { HEARTBEAT_MS, isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { PEERS_OF_PART } from '../../nodes/node-readings.ts';
 import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
-import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
+import { forkOf, loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
+import { loadOpenRestarts } from '../store/halt-restarts.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { targetNodeIds } from '../targets/evaluate-targets.ts';
 
@@ -40,8 +43,32 @@ export interface ForkNodeRow extends ForkNodeFacts {
   readonly detail: string | null;
 }
 
+export interface LoadedFork extends ForkState<ForkNodeRow> {
+  readonly fork: Fork;
+  /** False if neither the rollout nor a node names a fork. The nodes are then judged as if its height were one. */
+  readonly isFork: boolean;
+}
+
+/** Where a rollout's fork stands, with each node's `ForkReady` condition. Whatever reports on readiness starts here. */
+export async function loadFork(
+  db: Db,
+  chains: ChainLimits,
+  rollout: RolloutRow,
+  { chain, fleet }: Pick<RolloutSnapshot, 'chain' | 'fleet'>,
+  now: Date,
+): Promise<LoadedFork> {
+  const nodes = await loadForkNodes(db, chains, rollout, fleet, now);
+  const notices = nodes.flatMap(({ position }) => position.notice ?? []);
+  const named = forkOf(rollout, notices);
+  const fork = named ?? { height: rollout.start_at_height ?? Number.POSITIVE_INFINITY, plan: null };
+  const unarmed = rollout.stage ? 'staged' : 'waiting';
+  const goal = rollout.activation === 'rollout' ? unarmed : 'armed';
+  const isReconnecting = now.getTime() < (await silenceCountsFrom(db, now));
+  return { ...evaluateFork({ fork, goal, chain, nodes, isReconnecting }, now.getTime()), fork, isFork: named !== null };
+}
+
 /** Every node of the rollout's chain that needs an upgrade at its height, whichever client it runs. */
-export async function loadForkNodes(
+async function loadForkNodes(
   db: Db,
   chains: ChainLimits,
   rollout: RolloutRow,
@@ -126,6 +153,8 @@ async function loadNodesOfClient(
   const future = new Set(rollout.targets_resolved_at === null ? await targetNodeIds(db, rollout) : []);
   const rivals = await loadRivals(db, rollout);
   const armedWith = new Map(rivals.flatMap(({ armed, target_version }) => armed.map((id) => [id, target_version])));
+  const armedBefore = new Set(rivals.flatMap(({ armed_before }) => armed_before));
+  const restarts = await loadOpenRestarts(db, rollout.chain_profile_id, now);
   const releases = [rollout, ...rivals];
   // The recorded version follows a swap only with its result, but the checksum does at once.
   const versionOf = new Map<string | null, string>(
@@ -151,6 +180,10 @@ async function loadNodesOfClient(
     stageState: row.stage_state,
     stageGoal: row.stage_goal,
     stageError: row.stage_error,
+    stageErrorPermanent: row.stage_error_permanent === true,
+    stageChangedAt: row.stage_changed_ms,
+    wasArmed: row.was_armed || armedBefore.has(row.id),
+    isRestarting: restarts.some(({ nodeId, status }) => nodeId === row.id && status !== 'failed'),
     rolloutStatus: rollout.status,
     isHeld: row.held || (row.pin !== null && !isSameVersion(row.pin, target, scheme)),
     isBusy: row.maintenance_owner !== null && row.maintenance_owner !== rollout.id,
@@ -178,6 +211,11 @@ function loadRivals(db: Db, rollout: RolloutRow) {
     .select(
       sql<string[]>`array(select node_id::text from rollout_nodes
         where rollout_id = r.id and status = 'pending' and stage_state = 'armed')`.as('armed'),
+    )
+    .select(
+      sql<string[]>`array(select node_id::text from rollout_nodes where rollout_id = r.id and was_armed)`.as(
+        'armed_before',
+      ),
     )
     .where('r.chain_profile_id', '=', rollout.chain_profile_id)
     .where('r.binary_name', '=', rollout.binary_name)
@@ -212,8 +250,9 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
         join.onRef('rn.node_id', '=', 'n.id').on('rn.rollout_id', '=', rollout.id),
       )
       .select(['n.id', 'n.name', 'n.node_type', 'n.sync_status', HEARTBEAT_MS.as('seen_ms'), 'c.running_checksum'])
-      .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message'])
-      .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error'])
+      .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message', 'rn.was_armed'])
+      .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error', 'rn.stage_error_permanent'])
+      .select(sql<number | null>`date_part('epoch', rn.stage_changed_at) * 1000`.as('stage_changed_ms'))
       .select(DOWN_AS.as('down_as'))
       .select(sql<string | null>`n.signing ->> 'status'`.as('signing_status'))
       .select(sql<string | null>`n.voting_power::text`.as('power'))

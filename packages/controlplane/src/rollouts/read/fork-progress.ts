@@ -1,23 +1,17 @@
 import type { ForkProgress } from '@hoodcloud/contracts/http/fork';
 import { hasQuorum, votedShare } from '@hoodcloud/domain/fork/consensus-round';
 import type { Fork } from '@hoodcloud/domain/fork/fork';
-import {
-  FORK_STAGES,
-  type ForkSituation,
-  hasCrossed,
-  isBeyondFork,
-  nodeReadiness,
-} from '@hoodcloud/domain/fork/fork-readiness';
-import { evaluateFork, type ForkFacts, type ForkNode, type ForkState } from '@hoodcloud/domain/fork/fork-verdict';
+import { FORK_STAGES, hasCrossed, isBeyondFork } from '@hoodcloud/domain/fork/fork-readiness';
+import type { ForkNode } from '@hoodcloud/domain/fork/fork-verdict';
 import type { ChainFacts } from '@hoodcloud/domain/health/chain-height';
 import { expectedAt } from '@hoodcloud/domain/health/chain-height';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../../db/database.ts';
-import { forkOf } from '../snapshot/load-fork-positions.ts';
+import { reasonView } from '../../http/views.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
-import { type ForkNodeRow, loadForkNodes } from './fork-nodes.ts';
+import { type ForkNodeRow, type LoadedFork, loadFork } from './fork-nodes.ts';
 
 type NodeView = ForkProgress['nodes'][number];
 
@@ -33,40 +27,31 @@ export async function findForkProgress(
 ): Promise<ForkProgress | null> {
   const { start_at_height: height, status } = rollout;
   if (height === null || rollout.direction === 'rollback' || status === 'canceled') return null;
-  const nodes = await loadForkNodes(db, chains, rollout, fleet, now);
-  const fork = forkOf(
-    rollout,
-    nodes.flatMap(({ position }) => position.notice ?? []),
-  );
-  if (fork === null) return null;
-  const unarmed = rollout.stage ? 'staged' : 'waiting';
-  const facts = { fork, goal: rollout.activation === 'rollout' ? unarmed : 'armed', chain, nodes } as const;
-  const state = evaluateFork(facts, now.getTime());
+  const state = await loadFork(db, chains, rollout, { chain, fleet }, now);
+  const { fork, isFork } = state;
+  if (!isFork) return null;
   const isOver = isEndedRollout(status) && isBeyondFork(chain.bestHeight, { height });
   // Later trouble of the nodes that got through has nothing to do with the fork.
   if (isOver && state.nodes.every((node) => node.status === 'succeeded' || hasCrossed(node, node.stage, fork))) {
     return null;
   }
-  return progressView(facts, state, nodes);
+  return progressView(state, chain);
 }
 
-function progressView(facts: ForkFacts, state: ForkState, rows: readonly ForkNodeRow[]): ForkProgress {
-  const { phase, chainHeight, nodes, votes, verdict } = state;
-  const situation = { fork: facts.fork, goal: facts.goal, phase };
-  const rowOf = new Map(rows.map((row) => [row.id, row]));
-  const views = nodes.flatMap((node) => {
-    const row = rowOf.get(node.id);
-    return row ? [nodeView(node, row, situation)] : [];
-  });
+function progressView(
+  { fork, phase, chainHeight, nodes, votes, verdict }: LoadedFork,
+  chain: ChainFacts,
+): ForkProgress {
+  const views = nodes.map(nodeView);
   const rank = ({ stage, problem, ready }: NodeView) => {
     if (problem !== null) return -1;
     return ready ? FORK_STAGES.length : FORK_STAGES.indexOf(stage);
   };
   return {
-    ...facts.fork,
+    ...fork,
     phase,
     chain_height: chainHeight,
-    expected_at: phase === 'before' ? expectedTime(facts.fork, facts.chain) : null,
+    expected_at: phase === 'before' ? expectedTime(fork, chain) : null,
     verdict,
     voting_power: votes && {
       share: votedShare(votes.round),
@@ -81,25 +66,28 @@ function progressView(facts: ForkFacts, state: ForkState, rows: readonly ForkNod
   };
 }
 
-function nodeView(node: ForkNode, row: ForkNodeRow, situation: ForkSituation): NodeView {
-  const { isReady, text } = nodeReadiness(node, situation);
+function nodeView(node: ForkNode & ForkNodeRow): NodeView {
+  const { text } = node.readiness;
+  const { status, reason } = node.readiness.condition;
+  const isReady = status === 'true';
   return {
     node_id: node.id,
     node_name: node.name,
-    node_type: row.type,
+    node_type: node.type,
     status: node.status,
-    version: row.version,
+    version: node.version,
     height: node.position.height,
     ready: isReady,
     sentence: `${text.charAt(0).toUpperCase()}${text.slice(1)}.`,
-    detail: isReady ? null : detailOf(node, row),
+    detail: isReady ? null : detailOf(node),
     stage: node.stage,
     problem: node.problem,
+    conditions: [{ type: 'ForkReady', status, reason: reason && reasonView(reason), since: null }],
   };
 }
 
-function detailOf(node: ForkNode, { detail }: ForkNodeRow): string | null {
-  const { armedWith, stageState, status, stage, problem } = node;
+function detailOf(node: ForkNode & ForkNodeRow): string | null {
+  const { armedWith, stageState, status, stage, problem, detail } = node;
   const other = armedWith && stageState !== 'armed' ? `It swaps to ${armedWith} at the height.` : null;
   const needsArming = stage === 'waiting' && stageState !== 'armed' && !node.runsTarget;
   const halts = other === null ? 'Otherwise it halts at the height and stays down.' : '';

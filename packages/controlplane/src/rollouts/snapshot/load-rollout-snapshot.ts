@@ -199,7 +199,7 @@ export async function loadControls(db: Db, rolloutId: string): Promise<RolloutCo
   }));
 }
 
-async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits, now: Date): Promise<ChainFacts> {
+export async function loadChain(db: Db, chainProfileId: string, chains: ChainLimits, now: Date): Promise<ChainFacts> {
   const heights = await db
     .selectFrom('chain_heights as h')
     .select(['best_height', 'grew_at', 'block_interval_ms', isUnobserved(now).as('is_unobserved')])

@@ -187,7 +187,7 @@ function featuresOf(
     { name: 'overrides', routes: (api) => overrideRoutes(api, db, chains) },
     { name: 'nodes', routes: (api) => nodeRoutes(api, db, chains) },
     { name: 'enrollment', routes: (api) => enrollmentRoutes(api, db, chainsFromPresets(chains)) },
-    { name: 'upcoming-outputs', routes: (api) => feedRoutes(api, db) },
+    { name: 'upcoming-outputs', routes: (api) => feedRoutes(api, db, chains) },
     { name: 'uploads', routes: (api) => uploadRoutes(api, db, chains) },
     { name: 'agent-upgrades', routes: (api) => agentRoutes(api, db) },
     { name: 'approvals', routes: (api) => approvalRoutes(api, db) },

@@ -11,6 +11,7 @@ import { mutate, mutationSchema } from '../../http/mutation.ts';
 import { ProblemError } from '../../http/problem-error.ts';
 import { route } from '../../http/route.ts';
 import type { ChainReaders } from '../../manifests/chain-files.ts';
+import { withLiveReadiness } from '../../upcoming/live-readiness.ts';
 import { requireUpcoming } from '../../upcoming/read-upcoming.ts';
 import { refreshCalendar } from '../../upcoming/refresh-calendar.ts';
 import { recordAcceptedHash, resolveDraft } from '../../upcoming/store/announcements.ts';
@@ -98,5 +99,5 @@ async function accept(
     await recordAcceptedHash(tx, { chain, url, checksum, actor, reason });
   }
   await refreshCalendar(tx, files, chain, { request: { id, actor, reason } });
-  return requireUpcoming(tx, id);
+  return withLiveReadiness(tx, files.chains, await requireUpcoming(tx, id));
 }
