@@ -1,4 +1,5 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
+import { unknownSigningClause } from '@hoodcloud/contracts/http/plan-text';
 import type {
   RolloutGroupDetail,
   RolloutGroupPlanView,
@@ -136,8 +137,9 @@ async function reviewStart(io: CommandIo, planned: RolloutGroupPlanView, { yes }
   // Creating the group reports what is invalid.
   if (planned.violations.length > 0) return;
   io.print(renderGroupPlan(planned));
-  const question = downgradesOf(planned).length > 0 ? 'Start the group, with its downgrade?' : 'Start the group?';
-  if (yes || (await confirm(io, question))) return;
+  const downgrade = downgradesOf(planned).length > 0 ? ', with its downgrade' : '';
+  const signing = unknownSigningClause(...planned.components.map(({ plan }) => plan));
+  if (yes || (await confirm(io, `Start the group${downgrade}${signing}?`))) return;
   throw new CliError('Not started.', { exitCode: groupPlanExitCode(planned), next: 'repeat the command with --yes' });
 }
 

@@ -1,6 +1,6 @@
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ManifestView } from '@hoodcloud/contracts/http/chains';
-import { namesText } from '@hoodcloud/contracts/http/plan-text';
+import { namesText, unknownSigningClause } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { SavedPlanDetail } from '@hoodcloud/contracts/http/rollout-plans';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
@@ -239,7 +239,7 @@ async function planAndStart(
     return end(upgrade, { exitCode: EXIT.failed, sentence, next });
   }
   const when = plan.fork === undefined ? '' : ` at height ${plan.fork.height}`;
-  const question = `${plan.downgrades ? 'Downgrade' : 'Upgrade'} ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}${when}?`;
+  const question = `${plan.downgrades ? 'Downgrade' : 'Upgrade'} ${target.binary} to ${plan.target_version} on ${count} ${count === 1 ? 'node' : 'nodes'}${when}${unknownSigningClause(plan)}?`;
   if (!flags.yes && !(await confirm(io, question))) {
     const next = `add --yes, or: hoodctl plan start ${saved.id} --watch`;
     return end(upgrade, { exitCode: EXIT.planWouldChange, sentence: 'Not started.', next });

@@ -154,6 +154,12 @@ export function namesText(names: readonly string[], most = MOST_NAMES): string {
   return rest > 0 ? `${names.slice(0, most).join(', ')} and ${rest} more` : names.join(', ');
 }
 
+/** A clause for the question before a start; empty if the signing of every planned validator can be read. */
+export function unknownSigningClause(...plans: readonly RolloutPlanView[]): string {
+  const names = new Set(plans.flatMap(({ unknown_signing = [] }) => unknown_signing.map(({ node_name }) => node_name)));
+  return names.size === 0 ? '' : `, without a signing check on ${namesText([...names])}`;
+}
+
 /** What starting the plan will do, for the confirmation prompt. */
 export function startConsequence(plan: RolloutPlanView): string {
   const nodes = plan.batches.reduce((sum, batch) => sum + batch.nodes.length, 0);
@@ -162,7 +168,7 @@ export function startConsequence(plan: RolloutPlanView): string {
   const batches = plan.batches.length === 1 ? 'all in one batch' : `in ${plan.batches.length} batches`;
   const sentences = [
     ...(plan.downgrades ?? []).map(({ message }) => message),
-    `${nodesText(nodes)} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}; each is stopped during its upgrade.`,
+    `${nodesText(nodes)} of ${plan.chain_profile_id} get ${plan.binary_name} ${plan.target_version}, ${batches}${unknownSigningClause(plan)}; each is stopped during its upgrade.`,
     first?.canary ? `The canaries go first: ${namesText(first.nodes.map(({ node_name }) => node_name))}.` : '',
     plan.estimate.rollout_ms === null ? '' : `It takes ${estimateText(plan)}.`,
     plan.fork === undefined ? '' : `Each is staged now and swapped when it halts for ${forkText(plan.fork)}.`,

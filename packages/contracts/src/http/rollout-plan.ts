@@ -283,6 +283,17 @@ export const rolloutPlanSchema = z
         }),
       )
       .describe('The versions that the nodes run now.'),
+    unknown_signing: z
+      .array(
+        z.object({
+          node_name: z.string().describe('The name of the validator.'),
+          cause: z.string().nullable().describe('Why, as its agent reports it; null if it reports no signing.'),
+        }),
+      )
+      .optional()
+      .describe(
+        'The planned validators whose signing cannot be read, and so is not checked. Absent if there are none.',
+      ),
     known_as: z
       .array(z.string())
       .optional()

@@ -30,7 +30,7 @@ import { refusalWarnings } from './hosts/host-findings.ts';
 import { quorumWarnings } from './quorum-warnings.ts';
 import { syncCommitteeWarnings } from './sync-committee-warnings.ts';
 import { templateWarnings } from './template-warnings.ts';
-import { validatorWarnings } from './validator-warnings.ts';
+import { unknownSigningWarnings, validatorWarnings } from './validator-warnings.ts';
 
 /**
  * What a plan points out although it breaks no rule.
@@ -86,6 +86,7 @@ export async function planWarnings(
     ...risks({ ...view, shares }, upgrade.drift_policy),
     ...draft.hazards,
     ...(await coverageGaps(db, [request.chain_profile_id])).map(({ message }) => message),
+    ...unknownSigningWarnings(view.unknown_signing),
   ];
 }
 

@@ -261,6 +261,7 @@ describe('the estimate of a plan', () => {
       'Batch 1 takes 3 of 3 nodes of this chain and type down at once (100 %).',
       'Batch 1 takes 2 of 2 nodes in zone eu down at once (100 %).',
       expect.stringMatching(/^Nobody is notified of incidents on .*hoodctl notification add/),
+      expect.stringContaining('Signing cannot be read'),
     ]);
     const one = await plan({ ...AUTO, batch_size: 1 });
     expect(one.warnings.filter((warning) => warning.includes('of this chain'))).toEqual([]);

@@ -3,6 +3,7 @@ import type { PlanHookView, RolloutPlanView } from '@hoodcloud/contracts/http/ro
 import type { CreateRolloutBody, CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import { nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import { estimateRollout } from '@hoodcloud/domain/plan/plan-estimate';
+import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { rollbackTier } from '@hoodcloud/domain/release/rollback-risk';
 import { namedBatchText, selectorText, UNNAMED_BATCH } from '@hoodcloud/domain/rollout/batching/batch-order';
 import { type BatchPlanInput, type BatchSource, plannedBatches } from '@hoodcloud/domain/rollout/batching/batch-plan';
@@ -24,6 +25,7 @@ import { knownAs } from './known-as.ts';
 import { pastUpgrades, planSchedule } from './plan-schedule.ts';
 import { planShares } from './plan-shares.ts';
 import { planWarnings } from './plan-warnings.ts';
+import { loadUnknownSigning } from './validator-warnings.ts';
 
 export interface PlanOptions {
   /** The caller may create rollouts, so URLs given in the request are probed too. */
@@ -79,6 +81,7 @@ export async function planView(
   const running = sourcesOf(eligible).flatMap(({ version }) => version ?? []);
   const downgrades = await findDowngrades(db, sources.files, { ...request, ...upgrade }, running);
   const otherNames = await knownAs(db, draft, [...own.keys()]);
+  const unknownSigning = upgrade.binary_name === AGENT_BINARY_NAME ? [] : await loadUnknownSigning(db, [...own.keys()]);
   const view = {
     chain_profile_id: request.chain_profile_id,
     binary_name: upgrade.binary_name,
@@ -105,6 +108,7 @@ export async function planView(
     sources: sourcesOf(eligible),
     ...(downgrades.length > 0 && { downgrades }),
     ...(otherNames.length > 0 && { known_as: otherNames }),
+    ...(unknownSigning.length > 0 && { unknown_signing: unknownSigning }),
     failures_allowed: failuresAllowed(request, eligible.length),
     violations: [...violations],
   };

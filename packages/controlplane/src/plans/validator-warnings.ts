@@ -1,4 +1,6 @@
 import { namesText } from '@hoodcloud/contracts/http/plan-text';
+import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadDownValidators } from '../nodes/down-validators.ts';
 import { loadSharedKeys, startBansOf } from '../nodes/shared-keys.ts';
@@ -24,4 +26,24 @@ export async function validatorWarnings(
     ...warnings,
     `Down: ${namesText(down.map(({ name }) => name))}. A validator that has crashed will be started, unless a host note says otherwise. One that was stopped or disabled stays down. If a standby signs with its key, first run \`hoodcloud-agent stop-node ${binaryName}\` on its host.`,
   ];
+}
+
+type UnknownSigning = NonNullable<RolloutPlanView['unknown_signing']>;
+
+/** A health check asks for a signature only if the validator's standing on its chain is known. */
+export async function loadUnknownSigning(db: Db, nodeIds: readonly string[]): Promise<UnknownSigning> {
+  const { rows } = await sql<UnknownSigning[number]>`
+    select name as node_name, signing ->> 'cause' as cause from nodes
+     where id = any(${nodeIds}::uuid[]) and signing ->> 'standing' is null
+       and (node_type = 'validator' or signing ->> 'signedAs' is not null or signing ->> 'unit' = 'epoch')
+     order by name`.execute(db);
+  return rows;
+}
+
+export function unknownSigningWarnings(nodes: UnknownSigning = []): string[] {
+  if (nodes.length === 0) return [];
+  const names = namesText(nodes.map(({ node_name }) => node_name));
+  const first = nodes.find(({ cause }) => cause !== null);
+  const why = first?.cause ? ` On ${first.node_name}, ${first.cause.replace(/\.$/, '')}.` : '';
+  return [`Signing cannot be read on ${names}, so the upgrade can pass even if the validator stops signing.${why}`];
 }

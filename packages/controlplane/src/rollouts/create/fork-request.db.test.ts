@@ -104,7 +104,10 @@ describe('a manifest with a fork', () => {
     const fork = { plan: 'V2 Lambda', height: 500 };
     const { body } = await api.call<{ items: ManifestView[] }>('GET', '/chains/testchain/manifests');
     expect(body.items[0]?.upgrade?.fork).toEqual(fork);
-    expect(await plan()).toMatchObject({ fork, warnings: [expect.stringContaining('Nobody is notified')] });
+    expect(await plan()).toMatchObject({
+      fork,
+      warnings: [expect.stringContaining('Nobody is notified'), expect.stringContaining('Signing cannot be read')],
+    });
     const saved = await api.call<SavedPlanDetail>('POST', '/rollout-plans', { request: REQUEST });
     expect(saved.body).toMatchObject({ strategy: 'all_at_once', plan: { fork }, differences: [] });
   });
