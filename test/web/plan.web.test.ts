@@ -95,7 +95,9 @@ it('a rollout is planned, saved and started in the browser, and no secret is eve
   await button(page, 'Start…').click();
   const dialog = page.getByRole('dialog');
   await dialog
-    .getByText('6 nodes of testchain get cometbft v2, in 3 batches; each is stopped during its upgrade.')
+    .getByText(
+      /6 nodes of testchain get cometbft v2, in 3 batches, without a signing check on val-1.*; each is stopped/,
+    )
     .waitFor();
   await dialog.getByLabel('Reason').fill('the fork is tonight');
   await button(page, 'Start the rollout').click();
