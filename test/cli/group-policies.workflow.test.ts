@@ -52,7 +52,7 @@ const COURSES: Readonly<Record<FailurePolicy, readonly (readonly [words: string,
   manual: [
     ['group create -f group.yaml --start --watch', 3],
     ['group show latest', 0],
-    ['group skip latest --reason "the companion waits for its fix" --watch', 0],
+    ['group skip latest --reason "the companion waits for its fix" --watch', 1],
   ],
 };
 const ENDS: Readonly<Record<FailurePolicy, string>> = {

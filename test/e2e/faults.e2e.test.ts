@@ -89,7 +89,10 @@ longTest(
     for (const host of [begun, unaware]) await stack.plane.hoodctl.does('rollout', 'skip', id, host.name);
     await stack.untilStatus(id, 'completed');
     expect((await rowOf(third))?.status).toBe('succeeded');
-    expect(await stack.plane.hoodctl.does('rollout', 'status', id)).toContain('2 skipped nodes still need the upgrade');
+    expect(await stack.plane.hoodctl.run('rollout', 'status', id)).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('2 skipped nodes still need the upgrade'),
+    });
 
     for (const host of [begun, unaware]) host.agent.start();
     await untilRow(unaware, 'attempt_not_started');

@@ -59,11 +59,14 @@ it.each([
   expect(run).toMatchObject({ code, err: '' });
 });
 
-it('exits 4 when a plan would change nodes, 0 when it has nothing to do, 1 when it breaks a rule', async () => {
+it('exits 4 when a plan would change nodes, 0 when it has nothing to do, 1 when it cannot be carried out', async () => {
   const plan = (body: unknown) =>
     runWith(() => ({ body }), 'rollout', 'plan', '--chain=demo', '--type=validator', '--strategy=canary');
   expect((await plan(planView())).code).toBe(4);
   expect((await plan(planView({ batches: [] }))).code).toBe(0);
+  const skipping = (code) => planView({ batches: [], ineligible: [{ node_name: 'a', reason: reasonView(code) }] });
+  expect((await plan(skipping('already_at_target'))).code).toBe(0);
+  expect((await plan(skipping('agent_offline'))).code).toBe(1);
   const broken = await plan(
     planView({ violations: [{ field: '', code: 'same_version', message: 'Nothing would change.' }] }),
   );

@@ -18,12 +18,13 @@ import { canAsk, confirm } from '../command/questions.ts';
 import { commandWithId } from '../command/subcommands.ts';
 import { CliError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { planExitCode } from '../rollouts/plan-text.ts';
 import { confirmDowngrades } from '../rollouts/start-rollout.ts';
 import { type EventsFlags, printEvents } from '../watch/print-events.ts';
 import { addGroupControlCommands, startGroup } from './group-control-commands.ts';
-import { failureText } from './group-nodes.ts';
+import { closingText } from './group-nodes.ts';
 import { type GroupFlags, groupRequest, withGroupOptions } from './group-request.ts';
-import { groupPlanExitCode, renderGroup, renderGroupPlan, renderGroupStatus, renderGroups } from './group-text.ts';
+import { renderGroup, renderGroupPlan, renderGroupStatus, renderGroups } from './group-text.ts';
 import { groupExitCode, watchGroup } from './watch-group.ts';
 
 const AFTER = `
@@ -75,7 +76,7 @@ export function addGroupCommands(program: Command, act: Act): void {
     .description('show what a group would do, without creating it')
     .addHelpText(
       'after',
-      '\nExits 4 when nodes would be changed, 0 when no node can be changed, 1 when a rule is broken.',
+      '\nExits 4 when nodes would be changed, 0 when none needs it, 1 when none can be or a rule is broken.',
     )
     .action(act<GroupFlags>(plan));
   withGroupOptions(group.command('create'))
@@ -97,7 +98,7 @@ export function addGroupCommands(program: Command, act: Act): void {
     .option('--timeout <duration>', 'with --watch: give up after this time, e.g. 30m', duration)
     .addHelpText(
       'after',
-      '\nExits 0 completed or rolled back on request, 1 partial, failed, canceled or rolled back after a failure,\n' +
+      '\nExits 0 when the nodes run the release of every component, 1 when the group has ended otherwise,\n' +
         '3 when operator action is needed, 5 when --timeout expires. Without --watch, a group in progress exits 0.',
     )
     .action(act<{ watch?: boolean; timeout?: number }>(status));
@@ -112,7 +113,7 @@ async function plan(io: CommandIo, _: readonly string[], flags: GroupFlags): Pro
     dry_run: true,
   });
   io.answer(answer, renderGroupPlan);
-  return groupPlanExitCode(answer);
+  return planExitCode(answer);
 }
 
 async function create(io: CommandIo, _: readonly string[], flags: CreateFlags): Promise<ExitCode | undefined> {
@@ -140,7 +141,7 @@ async function reviewStart(io: CommandIo, planned: RolloutGroupPlanView, { yes }
   const downgrade = downgradesOf(planned).length > 0 ? ', with its downgrade' : '';
   const signing = unknownSigningClause(...planned.components.map(({ plan }) => plan));
   if (yes || (await confirm(io, `Start the group${downgrade}${signing}?`))) return;
-  throw new CliError('Not started.', { exitCode: groupPlanExitCode(planned), next: 'repeat the command with --yes' });
+  throw new CliError('Not started.', { exitCode: planExitCode(planned), next: 'repeat the command with --yes' });
 }
 
 async function list(io: CommandIo, _: readonly string[], flags: { chain?: string; status?: string }): Promise<void> {
@@ -168,6 +169,6 @@ async function status(
   if (flags.watch) return watchGroup(io, id, flags.timeout);
   const group = await io.api.get<RolloutGroupStatusView>(PATHS.groupStatus(id));
   io.answer(group, renderGroupStatus);
-  if (io.format === 'table') io.print(await failureText(io.api, group));
+  if (io.format === 'table') io.print(await closingText(io.api, group));
   return groupExitCode(group) ?? EXIT.done;
 }

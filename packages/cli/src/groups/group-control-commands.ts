@@ -55,7 +55,7 @@ async function orderOf(io: CommandIo, control: string, id: string, flags: Contro
     io.remark(`${control} is allowed now; nothing was changed.`);
     return undefined;
   }
-  if (watch) return watchGroup(io, id, undefined, control === 'start');
+  if (watch) return watchGroup(io, id, undefined, control === 'rollback' ? 'rollback' : group.direction);
   io.answer(group, (answer) => renderGroup(answer, io.context.now()));
   io.remark(`Requested. Next: hoodctl group status ${id} --watch`);
   return undefined;

@@ -54,22 +54,31 @@ export async function healthCheckLines(api: ApiClient, { components }: RolloutGr
   return linesOf(await nodesIn(api, running, ['validating']), nodeMessagesOf);
 }
 
-/** Which component failed on which node and why, and the commands that follow; empty if none has failed. */
-export async function failureText(api: ApiClient, group: RolloutGroupStatusView): Promise<string> {
-  const { id, status, direction, components } = group;
+/** What can be done with a paused group. A rollback needs an upgraded node, and must not have begun. */
+function adviceLines({ id, status, direction, components }: RolloutGroupStatusView, hasFailures: boolean): string[] {
+  if (status !== 'paused') return [];
+  const isUpgrade = direction !== 'rollback';
+  const isStalled = components.some(({ status_reason }) => status_reason?.code === 'health_check_stalled');
+  const canRollBack = isUpgrade && (isStalled || components.some(({ succeeded_nodes }) => succeeded_nodes > 0));
+  const hasEnded = components.some((one) => one.status === 'failed' && !one.skipped);
+  const choices = `${canRollBack ? 'rollback, ' : ''}cancel${isUpgrade && hasEnded ? '' : ' or resume'}`;
+  return [
+    ...(hasFailures && isUpgrade
+      ? [`If the release is at fault: hoodctl group ${canRollBack ? 'rollback' : 'cancel'} ${id}`]
+      : []),
+    `Next: hoodctl group show ${id}   (see why, then ${choices})`,
+  ];
+}
+
+/** Which component failed on which node and why, and the commands that follow. */
+export async function closingText(api: ApiClient, group: RolloutGroupStatusView): Promise<string> {
+  const { components } = group;
   // After a rollback, the counts no longer show the failure that caused it.
   const suspects = components.filter(({ failed_nodes, direction }) => failed_nodes > 0 || direction === 'rollback');
   const failures = (await nodesIn(api, suspects, ['failed', 'rolled_back'])).filter(
     ({ node }) => node.error_message !== null && node.status_reason?.code !== 'other_component_failed',
   );
-  if (failures.length === 0) return '';
-  const end = components.some(({ succeeded_nodes }) => succeeded_nodes > 0) ? 'rollback' : 'cancel';
-  return [
-    ...failureLines(failures),
-    ...(status === 'paused' && direction !== 'rollback'
-      ? [`If the release is at fault: hoodctl group ${end} ${id}`]
-      : []),
-  ]
+  return [...failureLines(failures), ...adviceLines(group, failures.length > 0)]
     .map((line) => `${oneLine(line)}\n`)
     .join('');
 }

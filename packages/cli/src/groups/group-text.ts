@@ -13,8 +13,8 @@ import type {
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
 import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
+import { oneLine } from '@hoodcloud/domain/text/printable';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
-import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { reasonLines } from '../output/reason-lines.ts';
 import { renderPairs, renderTable } from '../output/table.ts';
 import { renderPlan } from '../rollouts/plan-text.ts';
@@ -60,7 +60,15 @@ export function renderComponents(components: readonly ComponentProgress[]): stri
     component.rollout_id,
   ]);
   const table = renderTable(['#', 'component', 'target', 'status', 'succeeded', 'failed', 'rollout'], rows);
-  return [table, ...readinessLines(components).map((line) => `${line}\n`)].join('');
+  // The group's own reason dates from its end, so it lacks what went wrong since.
+  const regressions = components.flatMap(({ binary_name, conditions = [], status }) =>
+    conditions.flatMap(({ reason }) =>
+      status === 'completed' && reason?.code === 'upgrade_regressed'
+        ? `${binary_name}: ${oneLine(reason.sentence)}`
+        : [],
+    ),
+  );
+  return [table, ...[...readinessLines(components), ...regressions].map((line) => `${line}\n`)].join('');
 }
 
 /** How far each component is staged, and what blocks it. A 0.1.0 control plane reports neither. */
@@ -110,11 +118,4 @@ export function renderGroupPlan(plan: RolloutGroupPlanView): string {
     ...warnings,
     ...(wrong.length > 0 ? [`✗ The request is invalid:\n`, ...wrong] : []),
   ].join('');
-}
-
-/** The exit code for a group's plan. */
-export function groupPlanExitCode({ violations, components }: RolloutGroupPlanView): ExitCode {
-  if (violations.length > 0) return EXIT.failed;
-  const changes = components.some(({ plan }) => plan.batches.some(({ nodes }) => nodes.length > 0));
-  return changes ? EXIT.planWouldChange : EXIT.done;
 }

@@ -3,12 +3,14 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { componentNodesText } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { unlessAway } from '../watch/outage.ts';
-import { failureText, healthCheckLines } from './group-nodes.ts';
+import { conditionOf } from '../watch/read-conditions.ts';
+import { closingText, healthCheckLines } from './group-nodes.ts';
 import { readinessLines, renderComponents, renderGroupStatus } from './group-text.ts';
 
 const POLL_INTERVAL_MS = 500;
@@ -18,13 +20,13 @@ const CHECKS_EVERY_MS = 3000;
 /** The exit code if the group has finished or needs an operator; null while it is still progressing. */
 export function groupExitCode(
   { status, status_reason: why, waiting, components }: RolloutGroupStatusView,
-  wantsUpgrade = false,
+  wanted: RolloutDirection = 'upgrade',
 ): ExitCode | null {
   switch (status) {
     case 'completed':
-      return EXIT.done;
+      return components.every((one) => conditionOf('Succeeded', one).status === 'true') ? EXIT.done : EXIT.failed;
     case 'rolled_back':
-      return wantsUpgrade || why?.params.after_failure ? EXIT.failed : EXIT.done;
+      return wanted === 'upgrade' || why?.params.after_failure ? EXIT.failed : EXIT.done;
     case 'partial':
     case 'failed':
     case 'canceled':
@@ -110,13 +112,13 @@ async function openView(io: CommandIo, leave: () => void): Promise<GroupView> {
 /**
  * Shows a group until it finishes, needs an operator or `timeoutMs` expires: full screen on a terminal, otherwise as
  * lines or objects. Quitting does not affect the group.
- * @param wantsUpgrade the caller started the group, so even a rollback that someone requested is no success
+ * @param wanted what the command was asked for; only that is a success
  */
 export async function watchGroup(
   io: CommandIo,
   id: string,
   timeoutMs?: number,
-  wantsUpgrade = false,
+  wanted: RolloutDirection = 'upgrade',
 ): Promise<ExitCode> {
   const leaving = new AbortController();
   const left = AbortSignal.any([leaving.signal, io.context.interrupted]);
@@ -129,8 +131,8 @@ export async function watchGroup(
       checks = { lines: await healthCheckLines(io.api, group), at: Date.now() };
     }
     view.look(group, checks.lines);
-    const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group, wantsUpgrade);
-    if (code !== null) end(io, view, group, code, io.format === 'table' ? await failureText(io.api, group) : '');
+    const code = group.status === 'pending' ? stagingExitCode(group) : groupExitCode(group, wanted);
+    if (code !== null) end(io, view, group, code, io.format === 'table' ? await closingText(io.api, group) : '');
     return code;
   };
   try {
@@ -154,14 +156,10 @@ export async function watchGroup(
   }
 }
 
-function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode, failures: string): void {
+function end(io: CommandIo, view: GroupView, group: RolloutGroupStatusView, code: ExitCode, closing: string): void {
   view.close();
   if (io.format !== 'table') io.report({ type: 'end', exit_code: code });
   else if (io.terminal !== null) io.print(renderGroupStatus(oneLineIn(group)));
   else io.print(renderComponents(group.components));
-  if (io.format !== 'table') return;
-  io.print(failures);
-  if (group.status !== 'paused') return;
-  const rollback = group.direction === 'rollback' ? '' : 'rollback, ';
-  io.remark(`Next: hoodctl group status ${group.id}   (see why, then ${rollback}cancel or resume)`);
+  if (io.format === 'table') io.print(closing);
 }

@@ -58,6 +58,7 @@ const CONTROLS: readonly ControlCommand[] = [
   {
     name: 'force',
     what: 'accept the stalled health check of a node; without a node, accept all, and ignore the failure limits and a halted chain',
+    taken: ({ why }) => !why.some(({ code }) => code === 'health_check_stalled'),
   },
   {
     name: 'rollback',
@@ -108,7 +109,8 @@ async function order(
     return undefined;
   }
   const rollout = await untilTaken(io, id, control);
-  if (watch) return watchRollout(io, id, { since: before?.items.at(-1) });
+  const wanted = control.name === 'rollback' ? 'rollback' : rollout.direction;
+  if (watch) return watchRollout(io, id, { since: before?.items.at(-1), wanted });
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
   if (!isEndedRollout(rollout.status)) io.remark(`Requested. Next: hoodctl rollout status ${id} --watch`);
   return undefined;

@@ -26,7 +26,7 @@ export interface SaveFlags {
 
 const PLAN_AFTER = `
 Shows which nodes would be upgraded in which order, which are skipped and why, and the rules the request breaks.
-Changes no node. Exits 4 when nodes would be changed, 0 when no node can be changed, 1 when a rule is broken.
+Changes no node. Exits 4 when nodes would be changed, 0 when none needs it, 1 when none can be or a rule is broken.
 --save stores the plan on the server. "hoodctl plan start" runs it, and fails if its manifest or nodes have changed.
 
   $ hoodctl rollout plan --chain celestia-mocha --type full --upgrade v1.5.0-hotfix --strategy canary`;

@@ -6,14 +6,24 @@ import {
   planFacts,
   upgradeText,
 } from '@hoodcloud/contracts/http/plan-text';
+import type { RolloutGroupPlanView } from '@hoodcloud/contracts/http/rollout-groups';
 import type { ConfigDiffView, RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { renderPairs } from '../output/table.ts';
 
-/** The exit code for a plan: violations, changes to make, or nothing to do. */
-export function planExitCode(plan: RolloutPlanView): ExitCode {
-  if (plan.violations.length > 0) return EXIT.failed;
-  return plan.batches.some(({ nodes }) => nodes.length > 0) ? EXIT.planWouldChange : EXIT.done;
+/** Whether every node that the plan skips runs the release already, or is not meant to. */
+export function leavesNoNodeBehind({ ineligible }: RolloutPlanView): boolean {
+  return ineligible.every(({ reason }) =>
+    ['already_at_target', 'node_type_mismatch', 'binary_missing'].includes(reason.code),
+  );
+}
+
+/** The exit code for the plan of a rollout or a group. It is 0 only if no node needs a change. */
+export function planExitCode(whole: RolloutPlanView | RolloutGroupPlanView): ExitCode {
+  if (whole.violations.length > 0) return EXIT.failed;
+  const plans = 'components' in whole ? whole.components.map(({ plan }) => plan) : [whole];
+  if (plans.some(({ batches }) => batches.some(({ nodes }) => nodes.length > 0))) return EXIT.planWouldChange;
+  return plans.every(leavesNoNodeBehind) ? EXIT.done : EXIT.failed;
 }
 
 /** Renders a plan: the upgrade, its batches, skipped nodes, config diffs, warnings and violations. */

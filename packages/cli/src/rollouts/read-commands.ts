@@ -29,8 +29,8 @@ const WAITS_SHOWN = 10;
 
 const STATUS_AFTER = `
 --watch runs until the rollout finishes or needs operator action. Ctrl-C stops watching; the rollout continues.
-Exits 0 completed or rolled back, 1 failed or canceled, 3 pending, paused or awaiting approval, 5 when --timeout
-expires first. Without --watch, a rollout in progress also exits 0.
+Exits 0 when the nodes run the release, 1 when the rollout has ended otherwise (also by a rollback), 3 when it needs
+an operator, 5 when --timeout expires first. Without --watch, a rollout in progress also exits 0.
 
   $ hoodctl rollout status latest --watch
   $ hoodctl rollout status latest --watch --timeout 30m`;
@@ -76,9 +76,7 @@ async function status(
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
   for (const wait of waits) io.print(`${oneLine(wait)}\n`);
   if (validators) io.print(`\n${renderValidators(validators, rollout.fork?.phase === 'halted')}`);
-  // A watch waits out a stalled check, which may still pass. A single look must not call it well.
-  const isStalled = rollout.status === 'paused' && rollout.status_reason?.code === 'health_check_stalled';
-  return outcomeOf(rollout)?.exitCode ?? (isStalled ? EXIT.needsPerson : EXIT.done);
+  return outcomeOf(rollout)?.exitCode ?? EXIT.done;
 }
 
 /** An agent may wait for something that only an operator can change, such as a commit or a disruption budget. */

@@ -53,7 +53,7 @@ export async function startAt(
     io.remark('start is allowed now; nothing was changed.');
     return undefined;
   }
-  if (watch) return watchRollout(io, started.id, { wantsUpgrade: true });
+  if (watch) return watchRollout(io, started.id, {});
   io.answer(started, (rollout) => renderRollout(rollout, io.context.now()));
   io.remark(`The rollout is running on the server. Next: hoodctl rollout status ${started.id} --watch`);
   return undefined;

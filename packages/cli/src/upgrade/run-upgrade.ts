@@ -14,7 +14,7 @@ import { CliError, UsageError } from '../core/cli-error.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { writeNewFile } from '../imports/finish-import.ts';
 import { asCliError, releaseAccess } from '../imports/release-access.ts';
-import { renderPlan } from '../rollouts/plan-text.ts';
+import { leavesNoNodeBehind, renderPlan } from '../rollouts/plan-text.ts';
 import { rolloutRequest } from '../rollouts/rollout-request.ts';
 import { installsBuilds } from '../uploads/upload-file.ts';
 import type { WatchEnd } from '../watch/rollout-outcome.ts';
@@ -207,9 +207,7 @@ async function planAndStart(
   io.report({ type: 'plan', plan_id: saved instanceof ApiError ? null : saved.id, plan });
   if (io.format === 'table') io.print(`\n${renderPlan(oneLineIn(plan))}\n`);
   const count = plan.batches.reduce((sum, { nodes }) => sum + nodes.length, 0);
-  const isDone = plan.ineligible.every(({ reason: { code } }) =>
-    ['already_at_target', 'node_type_mismatch', 'binary_missing'].includes(code),
-  );
+  const isDone = leavesNoNodeBehind(plan);
   if (plan.known_as) {
     const sentence = `Not started: this file is known as ${plan.known_as.join(', ')}, not ${plan.target_version}.`;
     const anyway =
@@ -276,7 +274,7 @@ function typeOf({ io, target, version, flags }: Upgrade, { upgrade, file }: Mani
 
 async function follow(upgrade: Upgrade, rollout: RolloutDetail): Promise<ExitCode> {
   const { io, flags } = upgrade;
-  if (flags.watch) return watchRollout(io, rollout.id, { timeoutMs: flags.timeout, wantsUpgrade: true });
+  if (flags.watch) return watchRollout(io, rollout.id, { timeoutMs: flags.timeout });
   io.report({ type: 'rollout', rollout });
   const next = `hoodctl rollout status ${rollout.id} --watch`;
   const isArming = rollout.activation !== 'rollout' && !rollout.fork?.readiness?.all_ready;

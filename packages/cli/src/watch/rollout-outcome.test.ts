@@ -20,13 +20,11 @@ it('says why a rollout paused itself and which command is next', () => {
   expect(outcomeOf({ ...paused, legal_controls: ['rollback'] })?.next).toContain('then rollback, cancel or resume');
 });
 
-it('a completed rollout says how long its nodes stay watched, and which failed after the check', () => {
+it('a completed rollout says how long its nodes stay watched', () => {
   const nodes = [rolloutNodeView({ watched_until: '2026-01-01T00:10:00Z' })];
   expect(afterCheckText(nodes, new Date('2026-01-01T00:00:02Z'))).toContain('watched for 10 min more');
   const later = new Date('2026-01-01T00:11:00Z');
   expect(afterCheckText(nodes, later)).toBe('');
-  const failed = rolloutNodeView({ node_name: 'val-2', regression: reasonView('probe_failed', { cause: 'refused' }) });
-  expect(afterCheckText([failed], later)).toBe(' val-2 failed after the health check.');
 });
 
 it('a completed rollout whose rollback has yet to begin has no outcome', () => {
@@ -45,4 +43,9 @@ it('totals what the attempts cost, unless a node may still be down', () => {
     / Missed blocks: none so far, but not all are counted; see hoodctl rollout nodes\.$/,
   );
   expect(costText([done, rolloutNodeView({ status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' })])).toBe('');
+});
+
+it('a rollback that may have left a node on the new version is no success', () => {
+  const status_reason = reasonView('rollback_completed', { count: 1, not_undone: 1 });
+  expect(outcomeOf(rolloutView({ status: 'rolled_back', status_reason }), 'rollback')?.exitCode).toBe(1);
 });

@@ -1,10 +1,12 @@
+import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
-import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { missedText } from '@hoodcloud/contracts/http/signing-text';
 import { downtimeText } from '@hoodcloud/contracts/http/timeline-text';
-import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
+import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
+import { conditionOf } from './read-conditions.ts';
 
 /** How a watch ends: the outcome, and the operator's next step. */
 export interface WatchEnd {
@@ -14,59 +16,57 @@ export interface WatchEnd {
   readonly cost?: string;
 }
 
-/** The outcome if the rollout has finished or needs an operator; null while it is still progressing. */
+/**
+ * The outcome if the rollout has finished or needs an operator; null while it is still progressing.
+ * @param wanted what the command was asked for; only that is a success
+ */
 export function outcomeOf(
-  rollout: RolloutView & Partial<Pick<RolloutDetail, 'in_flight_nodes' | 'why' | 'legal_controls'>>,
-  wantsUpgrade = false,
+  rollout: RolloutDetail,
+  wanted: RolloutDirection = 'upgrade',
+  nodes: readonly RolloutNodeView[] = [],
 ): WatchEnd | null {
-  // Until a requested rollback begins, the status is still that of the upgrade.
-  if (rollout.why?.some(({ code }) => code === 'rollback_by_operator')) return null;
-  const why = rollout.status_reason ? ` ${rollout.status_reason.sentence}` : '';
-  const order = (command: string) => `hoodctl rollout ${command} ${rollout.id}`;
-  const rollback = (rollout.legal_controls?.includes('rollback') ?? true) ? 'rollback, ' : '';
-  switch (rollout.status) {
-    case 'completed': {
-      const next = rollout.status_reason?.params.not_upgraded === undefined ? null : `${order('retry')} NODE`;
-      return { exitCode: EXIT.done, sentence: `Completed.${why}`, next };
-    }
-    case 'rolled_back':
-      return { exitCode: wantsUpgrade ? EXIT.failed : EXIT.done, sentence: `Rolled back.${why}`, next: null };
-    case 'failed':
-      return { exitCode: EXIT.failed, sentence: `Failed.${why}`, next: order('nodes') };
-    case 'canceled':
-      return { exitCode: EXIT.failed, sentence: `Canceled.${why}`, next: order('nodes') };
-    case 'pending':
-      return { exitCode: EXIT.needsPerson, sentence: 'Not started.', next: order('start') };
-    case 'paused':
-      if ((rollout.in_flight_nodes ?? 0) > 0) return null; // those upgrades finish first
-      return {
-        exitCode: EXIT.needsPerson,
-        sentence: `Paused.${why}`,
-        next:
-          rollout.status_reason?.code === 'rollback_failed'
-            ? `${order('logs')} NODE   (then retry, resume or cancel)`
-            : rollout.status_reason?.code === 'paused_by_operator'
-              ? `${order('resume')}   (or ${rollback}cancel)`
-              : `${order('nodes')}   (see why, then ${rollback}cancel or resume)`,
-      };
-    case 'running': {
-      const approval = rollout.waiting?.reasons.find(({ code }) => asksForApproval(code));
-      if (!approval) return null;
-      return { exitCode: EXIT.needsPerson, sentence: approval.sentence, next: order('approve') };
-    }
+  const needed = conditionOf('NeedsOperator', rollout);
+  if (needed.status === 'true') return { exitCode: EXIT.needsPerson, ...adviceOf(rollout, needed.reason) };
+  const { status, reason } = conditionOf('Succeeded', rollout, nodes);
+  if (status === 'unknown') return null;
+  const why = reason ? ` ${reason.sentence}` : '';
+  if (status === 'true') return { exitCode: EXIT.done, sentence: `Completed.${why}`, next: null };
+  const next = `hoodctl rollout nodes ${rollout.id}`;
+  // After a retry, the reason is a moment ahead of the status.
+  if (rollout.status === 'rolled_back' || reason?.code === 'rollback_completed') {
+    const isWhole = !reason?.params.not_undone;
+    const exitCode = isWhole && wanted === 'rollback' ? EXIT.done : EXIT.failed;
+    return { exitCode, sentence: `Rolled back.${why}`, next: isWhole ? null : next };
   }
+  const retry = reason?.params.not_upgraded ? `hoodctl rollout retry ${rollout.id} NODE` : next;
+  if (rollout.status === 'completed')
+    return { exitCode: EXIT.failed, sentence: `Completed with problems.${why}`, next: retry };
+  return { exitCode: EXIT.failed, sentence: `${rollout.status === 'canceled' ? 'Canceled' : 'Failed'}.${why}`, next };
 }
 
-/** What follows "Completed.": nodes that failed after their check, and how long the others stay watched. */
+/** What the operator is asked to do. */
+function adviceOf({ id, status, legal_controls }: RolloutDetail, why: ReasonView | null): Omit<WatchEnd, 'exitCode'> {
+  const order = (command: string) => `hoodctl rollout ${command} ${id}`;
+  if (why?.code === 'not_started') return { sentence: 'Not started.', next: order('start') };
+  if (why && status !== 'paused') return { sentence: why.sentence, next: order('approve') };
+  const rollback = legal_controls.includes('rollback') ? 'rollback, ' : '';
+  const steps: Readonly<Record<string, string>> = {
+    rollback_failed: `${order('logs')} NODE   (then retry, resume or cancel)`,
+    paused_by_operator: `${order('resume')}   (or ${rollback}cancel)`,
+    health_check_stalled: `${order('nodes')}   (see why, then wait, or ${rollback}cancel or force NODE)`,
+  };
+  return {
+    sentence: why ? `Paused. ${why.sentence}` : 'Paused.',
+    next: steps[why?.code ?? ''] ?? `${order('nodes')}   (see why, then ${rollback}cancel or resume)`,
+  };
+}
+
+/** What follows "Completed.": how long the nodes stay watched. */
 export function afterCheckText(nodes: readonly RolloutNodeView[], now: Date): string {
-  const [first, ...more] = nodes.filter(({ regression }) => regression);
-  const failed = first
-    ? ` ${first.node_name}${more.length > 0 ? ` and ${more.length} more` : ''} failed after the health check.`
-    : '';
   const until = nodes.reduce((last, node) => Math.max(last, Date.parse(node.watched_until ?? '') || 0), 0);
   const minutes = Math.ceil((until - now.getTime()) / 60_000);
-  if (minutes <= 0) return failed;
-  return `${failed} The nodes are watched for ${renderDuration(minutes * 60_000)} more; a failure opens an incident.`;
+  if (minutes <= 0) return '';
+  return ` The nodes are watched for ${renderDuration(minutes * 60_000)} more; a failure opens an incident.`;
 }
 
 /** What the nodes' latest attempts cost, undone ones included; empty if no node was stopped. */

@@ -38,15 +38,25 @@ it('a group watch with --output json has the same format', async () => {
 });
 
 it.each([
-  ['upgrade', 'rollback, cancel or resume'],
-  ['rollback', 'cancel or resume'],
-])('the watch of a group whose %s pauses ends with what can be done', async (direction, advice) => {
-  const paused = { status: 'paused', direction, waiting: { kind: 'pause' } };
-  const group = { id: ROLLOUT_ID, status_reason: null, why: [], components: [], ...paused };
-  const { code, err } = await runWith(() => ({ body: group }), 'group', 'status', ROLLOUT_ID, '--watch');
-  expect(code).toBe(3);
-  expect(err).toContain(`Next: hoodctl group status ${ROLLOUT_ID}   (see why, then ${advice})`);
-});
+  ['upgrade', 0, 'cancel or resume'],
+  ['upgrade', 1, 'rollback, cancel or resume'],
+  ['rollback', 1, 'cancel or resume'],
+])(
+  'the watch of a group whose %s pauses after %i nodes ends with what can be done',
+  async (direction, succeeded_nodes, advice) => {
+    const paused = { status: 'paused', direction, waiting: { kind: 'pause' } };
+    const group = {
+      id: ROLLOUT_ID,
+      status_reason: null,
+      why: [],
+      components: [{ rollout_id: null, status: null, succeeded_nodes }],
+      ...paused,
+    };
+    const { code, out } = await runWith(() => ({ body: group }), 'group', 'status', ROLLOUT_ID, '--watch');
+    expect(code).toBe(3);
+    expect(out).toContain(`Next: hoodctl group show ${ROLLOUT_ID}   (see why, then ${advice})`);
+  },
+);
 
 it.each(['upgrade', 'rollback'])('a failure in the %s of a group suggests a rollback only once', async (direction) => {
   const counts = { succeeded_nodes: 1, failed_nodes: 1, total_nodes: 2 };
@@ -89,16 +99,36 @@ it('an action with --watch does not replay the events from before it', async () 
 
 it.each([
   ['start', 1],
-  ['status', 0],
+  ['status', 1],
+  ['resume', 0],
 ])('a watched "rollout %s" exits with %i when somebody has rolled the rollout back', async (command, expected) => {
   const { code, out, err } = await runAgainst(
     async (input) => {
       const url = String(input);
       if (url.includes('newest') || url.includes('/nodes')) return Response.json({ items: [], next_cursor: null });
-      return url.includes('/events') ? new Response('') : Response.json(rolloutView({ status: 'rolled_back' }));
+      return url.includes('/events')
+        ? new Response('')
+        : Response.json(rolloutView({ status: 'rolled_back', direction: 'rollback' }));
     },
     ['rollout', command, ROLLOUT_ID, '--watch'],
   );
   expect(out + err).toContain('Rolled back.');
+  expect(code).toBe(expected);
+});
+
+it.each([
+  [['after'], 3],
+  [['halted'], 5],
+  [['halted', 'after'], 5],
+])('a watch of a stalled check that sees the fork as %j exits with %i', async (phases, expected) => {
+  const stalled = rolloutView({ status: 'paused', status_reason: reasonView('health_check_stalled') });
+  let looks = 0;
+  const { code } = await runWith(
+    ({ path }) => {
+      if (/\/nodes/.test(path)) return { body: { items: [], next_cursor: null } };
+      return { body: /\/events/.test(path) ? '' : { ...stalled, fork: { phase: phases[looks++] ?? phases.at(-1) } } };
+    },
+    ...`rollout status ${ROLLOUT_ID} --watch --timeout 1s --output json`.split(' '),
+  );
   expect(code).toBe(expected);
 });

@@ -2,6 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeLogs, RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
+import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
+import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
@@ -16,13 +18,15 @@ const POLL_INTERVAL_MS = 1000;
 const SHOWN_OTHERWISE: ReadonlySet<EventView['kind']> = new Set(['rollout_progress', 'node_state_changed']);
 /** The relay publishes the last events shortly after the rollout has finished. */
 const LAST_EVENTS_MS = 1500;
+/** How long nodes may take to report new blocks once a halted chain continues. */
+const AFTER_HALT_MS = 60_000;
 
 interface WatchOptions {
   readonly timeoutMs?: number | undefined;
   /** The last event that the operator need not see again. */
   readonly since?: EventView | undefined;
-  /** The caller started the rollout, so a rollback that someone requested is no success. */
-  readonly wantsUpgrade?: boolean;
+  /** What counts as a success. The default is the upgrade. */
+  readonly wanted?: RolloutDirection;
 }
 
 /**
@@ -37,14 +41,15 @@ class RolloutWatch {
   readonly #io: CommandIo;
   readonly #id: string;
   readonly #since: EventView | undefined;
-  readonly #wantsUpgrade: boolean;
+  readonly #wanted: RolloutDirection;
   readonly #reader: RolloutReader;
   readonly #ending = new AbortController();
   readonly #leaving = new AbortController();
   readonly #logsShown = new Set<string>();
+  #haltSeenAt = Number.NEGATIVE_INFINITY;
 
-  constructor(io: CommandIo, id: string, { since, wantsUpgrade = false }: WatchOptions) {
-    this.#wantsUpgrade = wantsUpgrade;
+  constructor(io: CommandIo, id: string, { since, wanted = 'upgrade' }: WatchOptions) {
+    this.#wanted = wanted;
     this.#since = since;
     this.#io = io;
     this.#id = id;
@@ -108,9 +113,17 @@ class RolloutWatch {
     if (!seen) return null;
     view.look(seen);
     await this.#read(view, () => this.#showLogs(view, seen.nodes));
-    const outcome = outcomeOf(seen.rollout, this.#wantsUpgrade);
+    if (this.#waitsForChain(seen.rollout)) return null;
+    const outcome = outcomeOf(seen.rollout, this.#wanted, seen.nodes);
     const after = seen.rollout.status === 'completed' ? afterCheckText(seen.nodes, this.#io.context.now()) : '';
     return outcome && { ...outcome, sentence: outcome.sentence + after, cost: costText(seen.nodes) };
+  }
+
+  /** No check can pass while the chain is halted for its fork, nor until the node has been observed afterwards. */
+  #waitsForChain({ fork, status_reason, health_wait_ms }: RolloutDetail): boolean {
+    if (fork?.phase === 'halted') this.#haltSeenAt = Date.now();
+    const isTooEarly = Date.now() < this.#haltSeenAt + health_wait_ms + AFTER_HALT_MS;
+    return isTooEarly && status_reason?.code === 'health_check_stalled';
   }
 
   #read<T>(view: RolloutWatchView, poll: () => Promise<T>): Promise<T | null> {

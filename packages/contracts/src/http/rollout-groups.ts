@@ -251,6 +251,7 @@ const componentProgressSchema = groupComponentSchema.extend({
   status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
   direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
   skipped: z.boolean().describe('Whether an operator skipped the component.'),
+  conditions: rolloutSchema.shape.conditions,
   total_nodes: rolloutSchema.shape.total_nodes,
   succeeded_nodes: rolloutSchema.shape.succeeded_nodes,
   failed_nodes: rolloutSchema.shape.failed_nodes,

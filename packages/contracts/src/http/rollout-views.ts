@@ -5,6 +5,7 @@ import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { z } from 'zod';
 import { pageQuerySchema, pageSchema, reasonSchema, timestampSchema, uuidSchema } from '../common/fields.ts';
 import { storedWeeklyWindowSchema } from '../policies/policy-specs.ts';
+import { conditionSchema } from './conditions.ts';
 import { forkProgressSchema } from './fork.ts';
 import { batchOrderSchema, failureClassesSchema, optionViewFields } from './rollout-options.ts';
 import { downgradeSchema, rolloutPlanSchema } from './rollout-plan.ts';
@@ -109,6 +110,13 @@ export const rolloutSchema = z
     manifest_content_hash: z.string().describe('Hash of the manifest when the rollout was created, as `sha256:<hex>`.'),
     status: z.enum(ROLLOUT_STATUSES).describe("The rollout's lifecycle status."),
     status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
+    conditions: z
+      .array(conditionSchema)
+      .optional()
+      .describe(
+        '`Succeeded`: every node that needed the release has it, and none went wrong after its health check; unknown ' +
+          'until the rollout has ended. `NeedsOperator`: the rollout does not go on until a person acts.',
+      ),
     status_changed_at: timestampSchema.describe('When the status last changed.'),
     direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
     total_nodes: z

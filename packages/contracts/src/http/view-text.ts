@@ -204,3 +204,13 @@ export function thresholdText(rollout: RolloutDetail): string {
   const absolute = most === null ? '' : `, or more than ${nodesText(most)}`;
   return `${soFar}Pauses if more than ${Math.round(share * 1000) / 10} % fail${from}${absolute}.`;
 }
+
+/** Why a completed rollout has not succeeded; null if it has, or is not completed. */
+export function shortfallOf({ status, conditions }: RolloutView): ReasonView | null {
+  const succeeded = conditions?.find(({ type }) => type === 'Succeeded');
+  return status === 'completed' && succeeded?.status === 'false' ? succeeded.reason : null;
+}
+
+export function rolloutStatusText(rollout: RolloutView): string {
+  return shortfallOf(rollout) ? 'completed with problems' : rollout.status.replace('_', ' ');
+}

@@ -3,7 +3,7 @@ import type { IncidentView } from '@hoodcloud/contracts/http/incidents';
 import type { Problem } from '@hoodcloud/contracts/http/problem';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { UpgradeAnnouncement } from '@hoodcloud/domain/upcoming/upgrade-announcement';
-import { checksumOf, insertNode, insertPolicy, insertRollout } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertPolicy, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createApiKey } from '../auth/api-keys.ts';
 import { AutomaticChain } from '../testing/automatic/automatic-chain.ts';
@@ -123,6 +123,34 @@ describe('a release', () => {
     await insertRollout(db, { ...done, target_version: '1.0.1' });
     expect(await reasonAfter(HOUR)).toBe('automatic_soaking');
     expect(await reasonAfter(3 * HOUR)).toBe('automatic_started');
+  });
+
+  it.each([
+    ['degraded', null, 'automatic_waiting_for_chain'],
+    ['down', null, 'automatic_waiting_for_chain'],
+    ['healthy', 2 * HOUR, 'automatic_waiting_for_chain'],
+    ['healthy', -HOUR, 'automatic_started'],
+  ] as const)('after a soak on a %s node, jailed at %s ms: %s', async (state, jailedAfterMs, expected) => {
+    const { db } = api.database;
+    const chain_profile_id = `soak-${state}${jailedAfterMs}`;
+    const releases = { cooldown: '0s', after: [{ chain: chain_profile_id, soak: '3h' }] };
+    const chain = await AutomaticChain.create(api, { runtime: SIGNATURES, policy: { releases } });
+    await chain.announce('github', release('v1.0.1'));
+    const ended_at = new Date(Date.now() - 4 * HOUR);
+    const done = { chain_profile_id, status: 'completed', ended_at, succeeded_nodes: 1 } as const;
+    const id = await insertRollout(db, { ...done, target_version: 'v1.0.1' });
+    const node_id = await insertNode(db, { chain_profile_id, state });
+    await insertRolloutNode(db, id, node_id, { status: 'succeeded', ended_at });
+    if (jailedAfterMs !== null) {
+      const jailed = { category: 'validator_jailed', severity: 'critical', status: 'resolved', summary: '' } as const;
+      const created_at = new Date(ended_at.getTime() + jailedAfterMs);
+      await db
+        .insertInto('incidents')
+        .values({ ...jailed, node_id, dedupe_key: id, created_at })
+        .execute();
+    }
+    await chain.run();
+    expect(await chain.reason('v1.0.1')).toBe(expected);
   });
 
   it('is not installed early if it is a fork on another chain, or if earlier notes say so', async () => {

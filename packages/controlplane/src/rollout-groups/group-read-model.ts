@@ -19,6 +19,7 @@ import type { Db } from '../db/database.ts';
 import { newestFirst } from '../http/page-cursor.ts';
 import { orNotFound } from '../http/problem-error.ts';
 import { reasonView, shownColumns, storedReason, storedReasons, timestamp, waitingView } from '../http/views.ts';
+import { type OutcomeRow, outcomeFacts, rolloutConditionViews } from '../rollouts/read/outcome-facts.ts';
 import { rolloutView } from '../rollouts/read/rollout-read-model.ts';
 import { nameNodesIn } from '../rollouts/store/name-nodes.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
@@ -96,7 +97,7 @@ function componentView({ component_index, binary_name, draft }: StoredComponent)
 
 function progressOf(
   component: StoredComponent,
-  row: RolloutRow | undefined,
+  row: OutcomeRow | undefined,
   skipped: boolean,
 ): Omit<ComponentProgress, keyof ComponentReadiness> {
   return {
@@ -106,6 +107,7 @@ function progressOf(
     status_reason: row ? storedReason(row.status_reason, row.status_reason_params) : null,
     direction: row?.direction ?? 'upgrade',
     skipped,
+    ...(row && { conditions: rolloutConditionViews(outcomeFacts(row)) }),
     total_nodes: row?.total_nodes ?? 0,
     succeeded_nodes: row?.succeeded_nodes ?? 0,
     failed_nodes: row?.failed_nodes ?? 0,

@@ -4,8 +4,9 @@ import type {
   GroupComponentFacts,
   GroupSnapshot,
 } from '@hoodcloud/domain/group/group-snapshot';
-import { MAX_NAMED_NODES } from '@hoodcloud/domain/reasons/reasons';
+import { MAX_NAMED_NODES, messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
+import { rolloutConditions } from '@hoodcloud/domain/rollout/decide/rollout-conditions';
 import { leftOnlySilentNodes } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
 import { type EffectiveControls, effectiveControls } from '@hoodcloud/domain/state/rollout-control';
 import type { RolloutGroupControl } from '@hoodcloud/domain/state/rollout-group-control';
@@ -13,6 +14,7 @@ import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../db/database.ts';
 import { storedReason } from '../http/views.ts';
 import { isOnline, silenceCountsFrom } from '../nodes/liveness.ts';
+import { type OutcomeRow, outcomeFacts, selectOutcomes } from '../rollouts/read/outcome-facts.ts';
 import { loadNodeFacts } from '../rollouts/snapshot/load-node-facts.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
 import { newerRolloutOf } from '../rollouts/store/newer-rollouts.ts';
@@ -46,8 +48,8 @@ export async function loadGroupSnapshot(db: Db, group: GroupRow, now: number): P
 }
 
 /** The rollouts of the components that have started or been queued, by component index. */
-export async function componentRollouts(db: Db, groupId: string): Promise<Map<number, RolloutRow>> {
-  const rows = await db.selectFrom('rollouts').selectAll().where('group_id', '=', groupId).execute();
+export async function componentRollouts(db: Db, groupId: string): Promise<Map<number, OutcomeRow>> {
+  const rows = await selectOutcomes(db).where('group_id', '=', groupId).execute();
   return new Map(rows.map((row) => [row.component_index, row]));
 }
 
@@ -66,11 +68,13 @@ async function loadComponents(db: Db, group: GroupRow, now: number): Promise<Gro
   return components;
 }
 
-async function rolloutFacts(db: Db, row: RolloutRow): Promise<ComponentRolloutFacts> {
+async function rolloutFacts(db: Db, row: OutcomeRow): Promise<ComponentRolloutFacts> {
   const controls = effectiveControls(await loadControls(db, row.id));
   const statusChangedAt = row.status_changed_at.getTime();
   const ended = isEndedRollout(row.status);
   const stored = storedReason(row.status_reason, row.status_reason_params);
+  const result = rolloutConditions(outcomeFacts(row)).Succeeded.reason;
+  const exceptions = result?.code === 'upgrade_regressed' ? messageOf(result) : result?.params.detail;
   const isIncomplete = row.status === 'failed' && stored?.code === 'rollback_incomplete';
   return {
     id: row.id,
@@ -79,7 +83,7 @@ async function rolloutFacts(db: Db, row: RolloutRow): Promise<ComponentRolloutFa
     statusChangedAt,
     direction: row.direction,
     succeededNodes: row.succeeded_nodes,
-    ...(stored?.params.not_upgraded !== undefined && { notUpgraded: String(stored.params.detail) }),
+    ...(exceptions !== undefined && { exceptions: String(exceptions) }),
     ...(isIncomplete && { leftOnlySilentNodes: leftOnlySilentNodes(await loadNodeFacts(db, row.id)) }),
     ...(row.failed_nodes > 0 && { failedHealthCheck: await hasFailedHealthCheck(db, row.id) }),
     ...(ended && (row.leader_id === null || isLeader(row)) && { unsettledHosts: await unsettledHosts(db, row.id) }),

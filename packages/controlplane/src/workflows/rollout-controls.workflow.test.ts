@@ -114,6 +114,16 @@ describe('retry', () => {
     await lab.waitFor('the counters', async () => (await lab.rollout(rolloutId)).failed_nodes === 0);
   });
 
+  it('completes a rollout that failed because its only node did', async () => {
+    const { rolloutId, nodes } = await lab.scene(1, { failure_threshold: 1 });
+    lab.script.agent = () => ({ outcome: 'refused', error: 'busy' });
+    await lab.start(rolloutId);
+    expect((await lab.until(rolloutId, 'completed', 'failed')).status).toBe('failed');
+    lab.script = {};
+    await lab.retry(rolloutId, nodes[0] ?? '');
+    expect(await lab.until(rolloutId, 'completed')).toMatchObject({ succeeded_nodes: 1, failed_nodes: 0 });
+  });
+
   it('requested just as an attempt finishes is not lost', async () => {
     const { rolloutId, nodes } = await lab.scene(1, { failure_threshold: 1 });
     const [node = ''] = nodes;
@@ -180,7 +190,7 @@ describe('rollback', () => {
     expect((await statuses(rolloutId)).sort()).toEqual(['rolled_back', 'skipped', 'skipped']);
   });
 
-  it('that fails on a node ends failed, with one critical incident', async () => {
+  it('that fails on a node ends failed, with one critical incident, until a retry repairs it', async () => {
     const { rolloutId, nodes } = await lab.scene(2, { batch_size: 2 });
     const [bad = ''] = nodes;
     await lab.start(rolloutId);
@@ -194,6 +204,9 @@ describe('rollback', () => {
     });
     const incidents = await lab.db.selectFrom('incidents').selectAll().where('rollout_id', '=', rolloutId).execute();
     expect(incidents).toMatchObject([{ category: 'upgrade_rollback_failed', severity: 'critical', node_id: bad }]);
+    lab.script = {};
+    await lab.retry(rolloutId, bad);
+    expect(await lab.until(rolloutId, 'rolled_back')).toMatchObject({ status_reason_params: { count: 2 } });
   });
 
   longTest('pauses at its first failure, lets that node be retried, and continues after a resume', async () => {

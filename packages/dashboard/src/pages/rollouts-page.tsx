@@ -1,16 +1,16 @@
 import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { RolloutView } from '@hoodcloud/contracts/http/rollout-views';
-import { progressOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
+import { progressOf, shortfallOf, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { Select } from '@mantine/core';
 import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { linkTo } from '../components/page-link.tsx';
-import { StatusMark } from '../components/status-mark.tsx';
 import { useUrlFilter } from '../components/use-url-filter.ts';
 import type { Column } from '../components/virtual-rows.tsx';
 import { useRollouts } from '../live/queries.ts';
+import { RolloutStatus } from '../rollout/rollout-status.tsx';
 
 const COLUMNS: readonly Column<RolloutView>[] = [
   {
@@ -20,13 +20,13 @@ const COLUMNS: readonly Column<RolloutView>[] = [
     cell: (rollout) =>
       linkTo('rollout', rollout.id, `${rollout.chain_profile_id}: ${rollout.binary_name} ${versionsOf(rollout)}`),
   },
-  { name: 'Status', width: '0.9fr', cell: ({ status }) => <StatusMark status={status} /> },
+  { name: 'Status', width: '1.4fr', cell: (rollout) => <RolloutStatus rollout={rollout} /> },
   { name: 'Progress', width: '1.3fr', cell: progressOf },
   {
     name: 'Reason',
     width: '2.4fr',
     wide: true,
-    cell: (rollout) => reasonsOf(rollout)[0]?.sentence ?? '–',
+    cell: (rollout) => (shortfallOf(rollout) ?? reasonsOf(rollout)[0])?.sentence ?? '–',
   },
   { name: 'Created', width: '0.8fr', cell: ({ created_at }) => <Ago at={created_at} /> },
 ];

@@ -7,10 +7,10 @@ import { Ago } from '../components/ago.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { Panel } from '../components/panel.tsx';
 import { BarLegend, type BarPart, StackedBar } from '../components/stacked-bar.tsx';
-import { StatusMark } from '../components/status-mark.tsx';
 import { Why } from '../components/why.tsx';
 import { useRolloutBatches } from '../live/queries.ts';
 import { BatchPicture } from './batch-picture.tsx';
+import { RolloutStatus } from './rollout-status.tsx';
 
 /** In the order of the bar, which fills from the left. */
 const COLORS: Readonly<Record<NodeUpgradeStatus, string>> = {
@@ -33,7 +33,7 @@ export function RolloutProgress({ rollout }: { readonly rollout: RolloutDetail }
         <div className="rollout-headline">
           <strong>{progressOf(rollout)}</strong>
           <span>
-            <StatusMark status={rollout.status} />{' '}
+            <RolloutStatus rollout={rollout} />{' '}
             <span className="batch-text">
               (status changed <Ago at={rollout.status_changed_at} />)
             </span>

@@ -62,6 +62,8 @@ export interface EarlierRollout {
   readonly id: string;
   readonly nodeTypes: NodeTypes;
   readonly status: RolloutStatus;
+  /** It was canceled or rolled back, or a node failed or went wrong after its check. */
+  readonly castsDoubt: boolean;
   readonly automatic: boolean;
 }
 
@@ -74,9 +76,9 @@ export interface ForkSign {
 
 /** How the same version did on another chain. */
 export interface Precedent {
-  /** When its last rollout completed; null if one is unfinished, or there is none. */
+  /** When its last rollout ended; null if one is unfinished, or there is none. */
   readonly completedAt: number | null;
-  /** It was rolled back or failed on a node, or left an open incident or a node that is down. */
+  /** It was rolled back or failed on a node, or an upgraded node is unwell or has had a critical incident since. */
   readonly troubled: boolean;
 }
 

@@ -34,6 +34,7 @@ const rollout = (status: EarlierRollout['status'], nodeType = 'validator') => ({
   id: 'r1',
   nodeTypes: [nodeType],
   status,
+  castsDoubt: ['failed', 'canceled', 'rolled_back'].includes(status),
   automatic: true,
 });
 
@@ -211,3 +212,11 @@ it.each([
   ['Prepares the Osaka hardfork', 'hardfork'],
   ['A non-state-breaking fix. It is **not** consensus breaking, and not a hard fork.', null],
 ])('release notes: %j warns with %j', (notes, words) => expect(forkWarningIn(notes)).toBe(words));
+
+it('a failed node in a completed rollout keeps a release from the next type of node, but not a fork', () => {
+  const rollouts = [{ ...rollout('completed', 'full'), castsDoubt: true }];
+  const given = { rollouts, nodeTypes: [nodes({ nodeType: 'full' }), nodes()] };
+  expect(verdict(given)).toBe('has_rollout');
+  const fork = { plan: 'v2', height: 500, isCurrentPlan: true, draft: { ...DRAFT, namedByPlan: true } };
+  expect(verdict({ ...given, ...fork }, [policy({ forks: {} })])).toBe('start validator');
+});

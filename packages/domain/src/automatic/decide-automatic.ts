@@ -1,7 +1,6 @@
 import { hasNodeType, inUpgradeOrder } from '../node/node-types.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { versionStep } from '../release/find/compare-versions.ts';
-import { isEndedRollout } from '../state/rollout-status.ts';
 import type { AutomaticFacts, AutomaticPolicy, EarlierRollout, NodeTypeFacts } from './automatic-facts.ts';
 import { nextRollout, type RolloutNodes } from './next-rollout.ts';
 import { planHold, releaseHold } from './release-holds.ts';
@@ -66,11 +65,12 @@ function ruleOf(
 }
 
 /** After a cancel, a failure or a rollback on one type of node, the rest of the upgrade is left to people. */
-function stoppedRollout({ rollouts, nodeTypes }: AutomaticFacts): EarlierRollout | undefined {
+function stoppedRollout({ rollouts, nodeTypes, height }: AutomaticFacts): EarlierRollout | undefined {
   const latest = nodeTypes.flatMap(
     ({ nodeType }) => rollouts.findLast((rollout) => hasNodeType(rollout.nodeTypes, nodeType)) ?? [],
   );
-  return latest.find(({ status }) => isEndedRollout(status) && status !== 'completed');
+  // At a fork, holding the other types back because of single nodes would halt them all.
+  return latest.find(({ status, castsDoubt }) => castsDoubt && (height === null || status !== 'completed'));
 }
 
 function outcome(rollout: EarlierRollout | undefined): Reason {

@@ -78,7 +78,7 @@ function cooldownHold({ cooldown }: ReleasePolicy, { knownSince }: AutomaticFact
 function precedentHold({ after }: ReleasePolicy, facts: AutomaticFacts, now: number): Reason | null {
   for (const { chain, soak } of after.filter(({ chain }) => chain !== facts.chain)) {
     const { completedAt = null, troubled = false } = facts.precedents.get(chain) ?? {};
-    if (troubled) return reason('automatic_waiting_for_chain', { chain, why: 'has had failures with this version' });
+    if (troubled) return reason('automatic_waiting_for_chain', { chain, why: 'has had trouble with this version' });
     if (completedAt === null) {
       return reason('automatic_waiting_for_chain', { chain, why: 'has not completed a rollout of this version' });
     }

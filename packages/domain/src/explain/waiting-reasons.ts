@@ -77,7 +77,8 @@ export const WAITING_REASONS = {
   },
   rollback_incomplete: {
     from: 'rollout',
-    next: 'See which nodes failed (hoodctl rollout nodes), and roll back again.',
+    next: 'See which nodes failed (hoodctl rollout nodes). Retry those, and roll back again for the others.',
+    withoutRollback: 'See which nodes failed (hoodctl rollout nodes), and retry them (hoodctl rollout retry).',
   },
   // strategy and batches
   batch_waits: { from: 'batches', next: NOTHING },

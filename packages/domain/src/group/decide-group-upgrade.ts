@@ -3,6 +3,7 @@ import { MAX_NAMED_NODES, type Reason, reason } from '../reasons/reasons.ts';
 import type { FailurePolicy } from '../state/rollout-group-status.ts';
 import { isoTime } from '../time/iso-time.ts';
 import {
+  exceptionsOf,
   type GroupContext,
   hostByHostHint,
   obeyPause,
@@ -27,7 +28,8 @@ export type GateVerdict =
   | { readonly kind: 'wait'; readonly until: number; readonly reason: Reason }
   | { readonly kind: 'fail'; readonly reason: Reason };
 
-const isUpgraded = ({ rollout }: GroupComponentFacts): boolean => rollout?.status === 'completed';
+/** The group goes on after failures that the rollout tolerated. Its `Succeeded` condition still shows them. */
+const hasCompleted = ({ rollout }: GroupComponentFacts): boolean => rollout?.status === 'completed';
 
 function runningReason(
   { snapshot, componentCount: of }: GroupContext,
@@ -67,7 +69,7 @@ const POLICIES: Readonly<Record<FailurePolicy, Policy>> = {
   partial_ok: ({ snapshot: { group, components } }, why) => {
     const upgraded = group.hostByHost
       ? (components[0]?.rollout?.succeededNodes ?? 0)
-      : components.filter(isUpgraded).length;
+      : components.filter(hasCompleted).length;
     return { kind: 'finish', status: upgraded > 0 ? 'partial' : 'failed', reason: why };
   },
   rollback_all: ({ snapshot: { rollbackRisk } }, why) => {
@@ -107,13 +109,11 @@ function begin(context: GroupContext, next: GroupComponentFacts): GroupDecision 
 }
 
 function finish({ snapshot: { components }, componentCount: of }: GroupContext): GroupDecision {
-  const completed = components.filter(isUpgraded).length;
+  const completed = components.filter(hasCompleted).length;
   if (completed === 0) return { kind: 'finish', status: 'canceled', reason: reason('all_components_skipped') };
   const skipped = components.length - completed;
   const counts = { completed: of - skipped, of, skipped };
-  const left = components.flatMap(({ binaryName, rollout }) =>
-    rollout?.notUpgraded ? [`${binaryName}: ${rollout.notUpgraded}`] : [],
-  );
+  const left = components.flatMap((one) => (hasCompleted(one) ? exceptionsOf(one) : `Skipped: ${one.binaryName}.`));
   const params = { ...counts, ...(left.length > 0 && { detail: left.join(' ') }) };
   return { kind: 'finish', status: 'completed', reason: reason('all_components_ended', params) };
 }
@@ -130,7 +130,7 @@ export function decideGroupUpgrade(context: GroupContext): GroupDecision {
     const { rollout, binaryName } = component;
     if (controls.skips.has(component.index)) continue;
     if (rollout === null) return begin(context, component);
-    if (rollout.status === 'completed') continue;
+    if (hasCompleted(component)) continue;
     const params = { binary: binaryName, why: rollout.why, ...hostByHostHint(context, component) };
     return applyPolicy(context, reason('component_failed', params));
   }

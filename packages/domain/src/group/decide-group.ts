@@ -4,6 +4,7 @@ import { isEndedRollout } from '../state/rollout-status.ts';
 import { canTransition } from '../state/transition.ts';
 import { decideGroupUpgrade } from './decide-group-upgrade.ts';
 import {
+  exceptionsOf,
   type GroupContext,
   groupContext,
   groupControlReason,
@@ -132,6 +133,7 @@ function decideGroupRollback(context: GroupContext): GroupDecision {
   }
   const cause = rollbackReason(context);
   const failure = context.controls.rollback === null && { after_failure: cause.code };
-  const why = reason('group_rolled_back', { why: messageOf(cause), ...failure });
+  const detail = begun.flatMap((one) => (one.rollout.status === 'rolled_back' ? exceptionsOf(one) : [])).join(' ');
+  const why = reason('group_rolled_back', { why: messageOf(cause), ...failure, ...(detail !== '' && { detail }) });
   return { kind: 'finish', status: 'rolled_back', reason: why };
 }

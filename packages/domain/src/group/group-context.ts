@@ -126,3 +126,8 @@ export function obeyResume(context: GroupContext, active: StartedComponent): Gro
     reason('component_paused', { binary: binaryName, why: rollout.why, ...hostByHostHint(context, active) }),
   );
 }
+
+/** What the summary of a group repeats from its components. */
+export function exceptionsOf({ binaryName, rollout }: GroupComponentFacts): string[] {
+  return rollout?.exceptions ? [`${binaryName}: ${rollout.exceptions}`] : [];
+}

@@ -57,8 +57,8 @@ export interface ComponentRolloutFacts {
   readonly failedHealthCheck?: boolean;
   /** The names of failed hosts that may not be on their previous versions. A leader also names its followers'. */
   readonly unsettledHosts?: readonly string[];
-  /** Which skipped nodes still need its upgrade, as a message; omitted if none do. */
-  readonly notUpgraded?: string;
+  /** What its result says of single nodes, such as failed, skipped or stopped ones; omitted if nothing. */
+  readonly exceptions?: string;
   /** Its rollback missed nodes only because they were unreachable or skipped. No node's rollback failed. */
   readonly leftOnlySilentNodes?: boolean;
   /** When a pause was requested that the status does not show yet; null if there is none. */

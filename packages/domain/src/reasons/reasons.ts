@@ -77,7 +77,7 @@ export const REASONS = {
     sentence: '{completed} of {of components} upgraded{, skipped}.{detail?}',
   },
   all_components_skipped: { severity: 'warning', sentence: 'Every component was skipped: nothing was upgraded.' },
-  group_rolled_back: { severity: 'info', sentence: 'Every component is back on its previous version. {why}' },
+  group_rolled_back: { severity: 'info', sentence: 'Every component is back on its previous version. {why}{detail?}' },
   group_rollback_incomplete: {
     severity: 'critical',
     sentence:

@@ -21,15 +21,15 @@ export type RolloutDirection = (typeof ROLLOUT_DIRECTIONS)[number];
 
 /**
  * The edges of the specification's diagram, plus those that a rollback needs.
- * `completed | failed | canceled -> running` and `-> rolled_back` happen only for a rollback; see
- * `rolloutEdgeDirection`.
+ * `completed | failed | canceled -> running` and `-> rolled_back` happen only for a rollback. `failed` becomes
+ * `completed` or `rolled_back` when retries have repaired the nodes that made it fail.
  */
 export const ROLLOUT_TRANSITIONS: TransitionTable<RolloutStatus> = {
   pending: ['running', 'canceled'],
   running: ['paused', 'completed', 'failed', 'canceled', 'rolled_back'],
   paused: ['running', 'canceled', 'failed'],
   completed: ['running'],
-  failed: ['running'],
+  failed: ['running', 'completed', 'rolled_back'],
   canceled: ['running'],
   rolled_back: [],
 };

@@ -8,7 +8,7 @@ import { assertTransition, canTransition, finalStates, type TransitionTable } fr
 import { PHASE_OF_ACTION, UPGRADE_ACTION_NAMES, UPGRADE_PHASE_TRANSITIONS } from './upgrade-phase.ts';
 
 /**
- * Every allowed edge, copied from the specification's diagrams, plus those of rollbacks. The tables must match exactly.
+ * Every allowed edge, copied from the specification's diagrams, plus those of rollbacks and retries. The tables must match exactly.
  */
 const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; final: string[] }> = {
   rollout: {
@@ -26,6 +26,8 @@ const EDGES: Record<string, { table: TransitionTable<string>; edges: string[]; f
       'paused failed',
       'completed running',
       'failed running',
+      'failed completed',
+      'failed rolled_back',
       'canceled running',
     ],
     final: ['rolled_back'],

@@ -7,6 +7,7 @@ import { newestSeq } from '../../events/event-read-model.ts';
 import { EVENTS_PUBLISHED } from '../../events/event-relay.ts';
 import type { Reconciler } from '../../feature/feature.ts';
 import { leaderGauges, metricsLoop } from '../../telemetry/leader-metrics.ts';
+import { outcomeFacts, rolloutConditionViews, selectOutcomes } from '../read/outcome-facts.ts';
 
 /** From a rolling restart of one small node to a fleet that goes node by node over a day. */
 const ROLLOUT_SECONDS = [30, 60, 300, 900, 3600, 4 * 3600, 24 * 3600];
@@ -67,11 +68,12 @@ function count(instruments: RolloutInstruments, { of, chain, strategy, to, secon
   }
 }
 
-async function showActive(db: Database, { active, progress, phases }: RolloutInstruments): Promise<void> {
-  const rollouts = await db
-    .selectFrom('rollouts')
-    .select(['id', 'chain_profile_id as chain', 'total_nodes', 'pending_nodes'])
-    .where('status', 'in', ['pending', 'running', 'paused'])
+async function showActive(db: Database, { active, progress, phases, conditions }: RolloutInstruments): Promise<void> {
+  const newest = sql<string>`(
+    select distinct on (chain_profile_id, binary_name) id from rollouts
+     order by chain_profile_id, binary_name, created_at desc)`;
+  const rollouts = await selectOutcomes(db)
+    .where((eb) => eb('status', 'in', ['pending', 'running', 'paused']).or('id', 'in', newest))
     .execute();
   const inPhase = await db
     .selectFrom('rollout_nodes as n')
@@ -86,8 +88,12 @@ async function showActive(db: Database, { active, progress, phases }: RolloutIns
     .where('n.upgrade_phase', 'is not', null)
     .groupBy(['r.id', 'r.chain_profile_id', 'n.upgrade_phase'])
     .execute();
-  for (const gauge of [active, progress, phases]) gauge.reset();
-  for (const { id, chain, total_nodes: total, pending_nodes: pending } of rollouts) {
+  for (const gauge of [active, progress, phases, conditions]) gauge.reset();
+  for (const row of rollouts) {
+    const { id, chain_profile_id: chain, total_nodes: total, pending_nodes: pending } = row;
+    for (const { type, status } of rolloutConditionViews(outcomeFacts(row)))
+      conditions.set({ chain, rollout_id: id, condition: type, status }, 1);
+    if (isEndedRollout(row.status)) continue;
     active.inc({ chain });
     progress.set({ chain, rollout_id: id }, total === 0 ? 0 : (total - pending) / total);
   }
@@ -134,6 +140,11 @@ export function rolloutInstruments(registry: Registry, lead: () => boolean = () 
       'hoodcloud_rollout_progress',
       ['chain', 'rollout_id'],
       'Fraction of the nodes of an active rollout that are not pending or in an attempt, from 0 to 1.',
+    ),
+    conditions: gauge(
+      'hoodcloud_rollout_condition',
+      ['chain', 'rollout_id', 'condition', 'status'],
+      '1 for the status of Succeeded and NeedsOperator, for active rollouts and the newest one of each component.',
     ),
     phases: gauge(
       'hoodcloud_rollout_node_phase',

@@ -15,14 +15,14 @@ import { sourceRefusal } from '@hoodcloud/domain/release/find/upgrade-path';
 import { isSameVersion, type VersionScheme } from '@hoodcloud/domain/release/find/version-scheme';
 import { batchRanges } from '@hoodcloud/domain/rollout/batching/batch-ranges';
 import { countedFailures } from '@hoodcloud/domain/rollout/decide/failure-threshold';
+import { afterDecision } from '@hoodcloud/domain/rollout/decide/rollout-conditions';
 import { isForced } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { effectiveControls } from '@hoodcloud/domain/state/rollout-control';
-import { type Selectable, sql } from 'kysely';
+import { sql } from 'kysely';
 import type { z } from 'zod';
 import { configChangeView, parseConfigChanges } from '../../config-rendering/stored-config-change.ts';
 import type { Db } from '../../db/database.ts';
-import type { RolloutsTable } from '../../db/generated/tables.ts';
 import { newestFirst } from '../../http/page-cursor.ts';
 import { notFound, orNotFound } from '../../http/problem-error.ts';
 import { reasonView, shownColumns, storedReason, waitingView } from '../../http/views.ts';
@@ -32,13 +32,14 @@ import { findDowngrades } from '../release/downgrades.ts';
 import { releaseSpecOf } from '../release/release-spec.ts';
 import { type ChainLimits, loadRolloutSnapshot } from '../snapshot/load-rollout-snapshot.ts';
 import { storedBatchOrder } from '../store/batch-order-of.ts';
-import { nameNodesIn } from '../store/name-nodes.ts';
+import { nameNodesIn, nameNodesOf } from '../store/name-nodes.ts';
 import { newerRolloutOf } from '../store/newer-rollouts.ts';
 import { overdueStops } from '../store/overdue-stops.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { selectTargets } from '../targets/target-groups.ts';
 import { findForkProgress } from './fork-progress.ts';
 import { legalControls, oneSilentNode } from './legal-controls.ts';
+import { type OutcomeRow, outcomeFacts, rolloutConditionViews, selectOutcomes } from './outcome-facts.ts';
 
 type RolloutFilter = z.infer<typeof rolloutListQuerySchema>;
 
@@ -49,7 +50,7 @@ export interface RolloutReadSources {
 
 /** One page of rollouts, newest first. */
 export async function listRollouts(db: Db, filter: RolloutFilter): Promise<Page<RolloutView>> {
-  let select = db.selectFrom('rollouts').selectAll();
+  let select = selectOutcomes(db);
   if (filter.chain_profile_id) select = select.where('chain_profile_id', '=', filter.chain_profile_id);
   if (filter.status) select = select.where('status', '=', filter.status);
   return newestFirst(select, 'rollouts', filter, rolloutView, 'asc');
@@ -57,7 +58,7 @@ export async function listRollouts(db: Db, filter: RolloutFilter): Promise<Page<
 
 /** One rollout in full; null when there is none. */
 export async function findRollout(db: Db, sources: RolloutReadSources, id: string): Promise<RolloutDetail | null> {
-  const row = await db.selectFrom('rollouts').selectAll().where('id', '=', id).executeTakeFirst();
+  const row = await selectOutcomes(db).where('id', '=', id).executeTakeFirst();
   if (!row) return null;
   const now = new Date();
   const snapshot = await loadRolloutSnapshot(db, id, sources.chains, now, { asked: await oneSilentNode(db, id, now) });
@@ -65,13 +66,16 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
   const newer = { rollout: await newerRolloutOf(db, id), node: null };
   const controls = effectiveControls(snapshot.controls);
   const failures = countedFailures(snapshot, controls.resume);
-  const reported = storedReason(row.status_reason, row.status_reason_params);
+  const stored = outcomeFacts(row);
   const stops = snapshot.nodes.some(({ phase }) => phase === 'ROLLBACKING') ? await overdueStops(db, id) : [];
-  const why = await nameNodesIn(db, explainRollout(snapshot, reported, now.getTime()).reasons);
+  const { reasons, decision } = explainRollout(snapshot, stored.statusReason, now.getTime());
+  const why = await nameNodesIn(db, reasons);
+  if (row.status === 'completed' && stored.regression) why.push(stored.regression);
   const scheme = await sources.chains.versionScheme(row.chain_profile_id, row.binary_name);
   const versions = await loadSourceVersions(db, row, scheme);
   return {
     ...rolloutView(row),
+    conditions: rolloutConditionViews(afterDecision(stored, await nameNodesOf(db, decision))),
     why: [...stops.map(({ nodeName }) => reason('stop_timed_out', { node: nodeName })), ...why].map(reasonView),
     in_flight_nodes: snapshot.nodes.filter(({ status }) => isInFlight(status)).length,
     attempted_nodes: failures.attempted,
@@ -87,7 +91,7 @@ export async function findRollout(db: Db, sources: RolloutReadSources, id: strin
 
 async function manifestDrift(
   { manifests }: RolloutReadSources,
-  row: Selectable<RolloutsTable>,
+  row: RolloutRow,
 ): Promise<RolloutDetail['manifest_drift']> {
   if (row.upgrade_id === null) return null;
   const now = await manifests.contentHash(row.chain_profile_id, row.upgrade_id);
@@ -96,7 +100,7 @@ async function manifestDrift(
 }
 
 /** A rollout's row as the API shows it. */
-export function rolloutView(row: Selectable<RolloutsTable>): RolloutView {
+export function rolloutView(row: OutcomeRow): RolloutView {
   // A single type is shown as `node_type` alone.
   const { node_types: _, ...columns } = row;
   return {
@@ -109,6 +113,7 @@ export function rolloutView(row: Selectable<RolloutsTable>): RolloutView {
     windows: row.windows as RolloutView['windows'],
     config_changes: parseConfigChanges(row.config_changes).map(configChangeView),
     status_reason: storedReason(row.status_reason, row.status_reason_params),
+    conditions: rolloutConditionViews(outcomeFacts(row)),
     waiting: waitingView(row.last_decision),
   };
 }

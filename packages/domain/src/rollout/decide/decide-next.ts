@@ -9,7 +9,7 @@ import {
 } from '../../state/rollout-status.ts';
 import { canTransition } from '../../state/transition.ts';
 import { standingTrustHolds } from '../gates/trust.ts';
-import { type DecisionContext, decisionContext } from '../snapshot/decision-context.ts';
+import { type DecisionContext, decisionContext, wantsAttempt } from '../snapshot/decision-context.ts';
 import { drain, earliest, underwayCount, waitForUnderway } from '../snapshot/drain.ts';
 import { pauseIfStalled } from '../snapshot/health-holds.ts';
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
@@ -18,7 +18,7 @@ import { STRATEGIES } from '../strategy/strategies.ts';
 import { controlReason, isReasonCode } from './active-pause.ts';
 import { decideRollback } from './decide-rollback.ts';
 import { decideUpgrade, NOTHING, selectRetries } from './decide-upgrade.ts';
-import { SUMMARIES, withUnknownOutcomes } from './rollout-outcome.ts';
+import { endOfRollback, endOfUpgrade, SUMMARIES, withUnknownOutcomes } from './rollout-outcome.ts';
 import { rollbackIsDue } from './silent-attempts.ts';
 
 /** The fallback reason for a finished rollout that recorded none. */
@@ -33,7 +33,18 @@ function endReason({ snapshot, controls }: DecisionContext): Reason {
   const { status, statusReason } = snapshot.rollout;
   const code = isReasonCode(statusReason) ? statusReason : (DEFAULT_END[status] ?? 'internal_error');
   if (code === 'canceled_by_operator') return withUnknownOutcomes(controlReason(code, controls.cancel), snapshot.nodes);
-  return SUMMARIES[code]?.(snapshot.nodes) ?? reason(code);
+  return SUMMARIES[code]?.(snapshot.nodes, snapshot.troubled) ?? reason(code);
+}
+
+/** The better end of a rollout that failed only for its nodes, once retries have repaired them; otherwise null. */
+function repairedEnd({ snapshot }: DecisionContext): RolloutDecision | null {
+  const { status, statusReason, direction } = snapshot.rollout;
+  if (status !== 'failed' || !isReasonCode(statusReason) || SUMMARIES[statusReason] === undefined) return null;
+  const end = direction === 'rollback' ? endOfRollback(snapshot) : endOfUpgrade(snapshot);
+  // A rollout that still owes a retry cannot be finalized as completed.
+  return end.status === 'rolled_back' || (end.status === 'completed' && !snapshot.nodes.some(wantsAttempt))
+    ? end
+    : null;
 }
 
 /** A finished rollout stays finished. Only retries that an operator requested still run, and never after a cancel. */
@@ -45,7 +56,7 @@ function decideEnded(context: DecisionContext): RolloutDecision {
     if (chosen.length > 0) return { kind: 'run', status, nodes: chosen, reasons: waiting };
     if (underwayCount(context) > 0 || waiting.length > 0) return waitForUnderway(context, status, waiting, until);
   }
-  return { kind: 'finish', status, reason: endReason(context) };
+  return repairedEnd(context) ?? { kind: 'finish', status, reason: endReason(context) };
 }
 
 function beginRollback(context: DecisionContext): RolloutDecision {

@@ -7,13 +7,7 @@ import { drain, freeSlots, underwayCount, waitForUnderway } from '../snapshot/dr
 import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
 import type { FleetNodeFacts, RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
 import { activePause } from './active-pause.ts';
-import {
-  isFailedRollback,
-  notRolledBack,
-  rollbackCompleted,
-  rollbackFailed,
-  rollbackIncomplete,
-} from './rollout-outcome.ts';
+import { endOfRollback, isFailedRollback, rollbackFailed } from './rollout-outcome.ts';
 
 type Place = Partial<Pick<FleetNodeFacts, 'online' | 'nodeType'>>;
 type Queued = Place & Pick<RolloutNodeFacts, 'nodeId' | 'durationMs'>;
@@ -33,11 +27,6 @@ export function rollbackOrder(a: Queued, b: Queued): number {
     Number(!a.online) - Number(!b.online) ||
     (a.durationMs ?? Number.MAX_SAFE_INTEGER) - (b.durationMs ?? Number.MAX_SAFE_INTEGER);
   return difference !== 0 ? difference : a.nodeId < b.nodeId ? -1 : 1;
-}
-
-function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
-  if (notRolledBack(nodes).length > 0) return { kind: 'finish', status: 'failed', reason: rollbackIncomplete(nodes) };
-  return { kind: 'finish', status: 'rolled_back', reason: rollbackCompleted(nodes) };
 }
 
 function wantsRollback(row: RolloutNodeFacts): boolean {
@@ -97,5 +86,5 @@ export function decideRollback(context: DecisionContext): RolloutDecision {
   const { chosen: nodes, waiting, until } = selectBatch(context, context.snapshot.nodes);
   if (nodes.length > 0) return { kind: 'run', status: 'running', nodes, reasons: waiting };
   if (underwayCount(context) > 0 || waiting.length > 0) return waitForUnderway(context, 'running', waiting, until);
-  return finish(context);
+  return endOfRollback(context.snapshot);
 }

@@ -18,7 +18,7 @@ import { type BatchVerdict, GO } from '../strategy/rollout-strategy.ts';
 import { STRATEGIES } from '../strategy/strategies.ts';
 import { activePause } from './active-pause.ts';
 import { thresholdBreach } from './failure-threshold.ts';
-import { allNodesEnded, noEligibleTargets } from './rollout-outcome.ts';
+import { endOfUpgrade } from './rollout-outcome.ts';
 
 export const NOTHING: GateSelection = { chosen: [], waiting: [], stop: null, until: null };
 
@@ -98,24 +98,6 @@ function holdBack(
   return drain(context, status, [...pausing, ...reasons], standStill(context, hold, reasons), retries.until);
 }
 
-/** Finishes an upgrade whose nodes are all done, with failures within the threshold, forced or acknowledged. */
-function finish({ snapshot: { nodes } }: DecisionContext): RolloutDecision {
-  const skipped = nodes.filter((row) => row.status === 'skipped');
-  const nothingToDo = skipped.every(
-    ({ statusReason: why }) => why === 'already_at_target' || why === 'stopped_before_fork',
-  );
-  const isHandedOver = ({ statusReason: why }: RolloutNodeFacts): boolean =>
-    why === 'release_replaced' || why === 'crossed_with_earlier_release';
-  if (skipped.length === nodes.length && skipped.some(isHandedOver)) {
-    return { kind: 'finish', status: 'canceled', reason: reason('fork_handed_over') };
-  }
-  // Skipping every node is not a success, unless they all ran the target already or stay armed with it.
-  if (skipped.length === nodes.length && !(nodes.length > 0 && nothingToDo)) {
-    return { kind: 'finish', status: 'failed', reason: noEligibleTargets(nodes) };
-  }
-  return { kind: 'finish', status: 'completed', reason: allNodesEnded(nodes) };
-}
-
 /** The next step of a rollout that is started and neither canceled nor rolling back. */
 export function decideUpgrade(context: DecisionContext): RolloutDecision {
   const retries = selectRetries(context);
@@ -131,7 +113,7 @@ export function decideUpgrade(context: DecisionContext): RolloutDecision {
   const reasons = [...underwayReasons(context), ...waiting];
   if (reasons.length === 0) {
     const regressed = regressionPause(context);
-    return regressed ? holdBack(context, regressed, retries) : finish(context);
+    return regressed ? holdBack(context, regressed, retries) : endOfUpgrade(context.snapshot);
   }
   const until = earliest(
     verdict.kind === 'wait' ? verdict.until : null,

@@ -99,7 +99,7 @@ describe('the failure threshold, as a share of attempted nodes and as a count', 
 
   test('when the acknowledged failures were the last nodes it runs again and is completed', () => {
     const controls = [aControl('resume', 2_000, { failuresAcknowledged: 1 })];
-    const nodes = [ended('a', 'failed')];
+    const nodes = [ended('a', 'failed'), ended('b', 'succeeded')];
     const decision = decideNext(aSnapshot({ rollout: paused, nodes, controls }), now);
     expect(reported(decision)).toBe('wait resumed_by_operator (running)');
     expect(decision).toMatchObject({ until: now });
@@ -122,7 +122,7 @@ describe('the failure threshold, as a share of attempted nodes and as a count', 
   });
 
   test('force_continue completes all nodes whatever fails', () => {
-    const nodes = [ended('a', 'failed'), ended('b', 'failed')];
+    const nodes = [ended('a', 'failed'), ended('b', 'failed'), ended('c', 'succeeded')];
     const forced = { strategy: 'all_at_once', forceContinue: true } as const;
     expect(reported(decideNext(aSnapshot({ rollout: forced, nodes }), now))).toBe('finish completed all_nodes_ended');
   });

@@ -1,8 +1,10 @@
 import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
 import { hasUnknownOutcome, isFailure } from '../snapshot/decision-context.ts';
-import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+import type { RolloutDecision } from '../snapshot/rollout-decision.ts';
+import type { RolloutNodeFacts, RolloutSnapshot, TroubledNode } from '../snapshot/rollout-snapshot.ts';
 
 type Rows = readonly RolloutNodeFacts[];
+type End = Extract<RolloutDecision, { kind: 'finish' }>;
 
 /** The most nodes that a message names. The rest are counted. */
 const NAMED_IN_MESSAGE = 10;
@@ -60,52 +62,72 @@ function detail(sentences: readonly string[]): Reason['params'] {
   return sentences.length === 0 ? {} : { detail: sentences.join(' ') };
 }
 
+const LEFT_STOPPED = 'Left stopped, without a health check';
+const isLeftStopped = (row: RolloutNodeFacts): boolean => row.statusReason === 'left_stopped';
+const isLeftOut = (row: RolloutNodeFacts): boolean => row.status === 'skipped' && needsUpgrade(row.statusReason);
+
 /** Such a node counts as succeeded, although it has never run the release that its next start will. */
 function leftStopped(rows: Rows): string[] {
-  const stopped = rows.filter((row) => row.status === 'succeeded' && row.statusReason === 'left_stopped');
+  const stopped = rows.filter((row) => row.status === 'succeeded' && isLeftStopped(row));
   const warning = 'The upgrade has failed on other nodes, so roll it back before you rely on a stopped one.';
   const isInDoubt = stopped.length > 0 && rows.some(isFailure);
-  return [...listed('Left stopped, without a health check', stopped), ...(isInDoubt ? [warning] : [])];
+  return [...listed(LEFT_STOPPED, stopped), ...(isInDoubt ? [warning] : [])];
 }
 
-/** How many skipped nodes still need the upgrade, why they were skipped, and which nodes are down. */
-function notUpgraded(rows: Rows): Reason['params'] {
-  const left = rows.filter((row) => row.status === 'skipped' && needsUpgrade(row.statusReason));
-  const waiting = [
+/** Names every node that does not simply run the release, and counts the skipped ones that still need it. */
+function exceptions(rows: Rows, troubled: readonly TroubledNode[] = []): Reason['params'] {
+  const left = rows.filter(isLeftOut);
+  const regressedIds = new Set(troubled.flatMap(({ nodeId, regressedAt }) => (regressedAt === null ? [] : nodeId)));
+  const regressed = rows.filter((row) => row.status === 'succeeded' && regressedIds.has(row.nodeId));
+  const others = [
+    ...listed('Failed', rows.filter(isFailure)),
+    ...listed('Went wrong after a health check', regressed),
     ...listed(
       'Down since before a fork, and left on the binary that syncs to it',
       rows.filter((row) => BEFORE_FORK.some((code) => code === row.statusReason)),
     ),
     ...leftStopped(rows),
   ];
-  if (left.length === 0) return detail(waiting);
+  if (left.length === 0) return detail(others);
   const labelOf = ({ statusReason }: RolloutNodeFacts) => SKIP_LABELS[statusReason ?? ''] ?? 'not started';
   const causes = [...new Set(left.map(labelOf))].map((label) => {
     const group = left.filter((row) => labelOf(row) === label);
     return `${group.length} ${label} (${named(group)})`;
   });
   const subject = left.length === 1 ? '1 skipped node still needs' : `${left.length} skipped nodes still need`;
-  return { not_upgraded: left.length, ...detail([`${subject} the upgrade: ${causes.join(', ')}.`, ...waiting]) };
+  return { not_upgraded: left.length, ...detail([`${subject} the upgrade: ${causes.join(', ')}.`, ...others]) };
 }
 
 /** The reason of an upgrade in which every node has ended. */
-export function allNodesEnded(rows: Rows): Reason {
+export function allNodesEnded(rows: Rows, troubled?: readonly TroubledNode[]): Reason {
   return reason('all_nodes_ended', {
     succeeded: rows.filter((row) => row.status === 'succeeded').length,
     failed: rows.filter(isFailure).length,
     skipped: rows.filter((row) => row.status === 'skipped').length,
-    ...notUpgraded(rows),
+    ...exceptions(rows, troubled),
   });
 }
 
-/** The reason of an upgrade that skipped every node. Retries may have upgraded some since. */
-export function noEligibleTargets(rows: Rows): Reason {
-  const left = notUpgraded(rows);
-  const since = listed(
-    'Upgraded since',
-    rows.filter((row) => row.status === 'succeeded'),
-  );
-  return reason('no_eligible_targets', { ...left, ...detail([...since, ...(left.detail ? [`${left.detail}`] : [])]) });
+function noEligibleTargets(rows: Rows): Reason {
+  return reason('no_eligible_targets', exceptions(rows));
+}
+
+/** How an upgrade ends whose nodes are all done, with failures within the threshold, forced or acknowledged. */
+export function endOfUpgrade({ nodes, troubled }: RolloutSnapshot): End {
+  const needsNothing = ({ statusReason: why }: RolloutNodeFacts): boolean =>
+    why === 'already_at_target' || why === 'stopped_before_fork';
+  const isHandedOver = ({ statusReason: why }: RolloutNodeFacts): boolean =>
+    why === 'release_replaced' || why === 'crossed_with_earlier_release';
+  if (nodes.every((row) => row.status === 'skipped')) {
+    if (nodes.some(isHandedOver)) return { kind: 'finish', status: 'canceled', reason: reason('fork_handed_over') };
+    // Skipping every node is not a success, unless they all ran the target already or stay armed with it.
+    if (nodes.length === 0 || !nodes.every(needsNothing))
+      return { kind: 'finish', status: 'failed', reason: noEligibleTargets(nodes) };
+  }
+  // However many failures are tolerated, a release that no node runs has not been rolled out.
+  const hasArrived = nodes.some((row) => needsNothing(row) || (row.status === 'succeeded' && !isLeftStopped(row)));
+  const hasFailed = !hasArrived && nodes.some((row) => isFailure(row) || isLeftOut(row));
+  return { kind: 'finish', status: hasFailed ? 'failed' : 'completed', reason: allNodesEnded(nodes, troubled) };
 }
 
 /** Adds to the reason of a cancel the nodes whose attempt it did not wait for, and those that were never checked. */
@@ -117,7 +139,7 @@ export function withUnknownOutcomes({ code, params }: Reason, rows: Rows): Reaso
 }
 
 /** Nodes that are not rolled back: they run the new version, or their version is unknown. */
-export function notRolledBack(rows: Rows): Rows {
+function notRolledBack(rows: Rows): Rows {
   return rows.filter(
     (row) =>
       row.status === 'succeeded' ||
@@ -163,25 +185,39 @@ export function rollbackFailed(rows: Rows): Reason {
   );
 }
 
-export function rollbackIncomplete(rows: Rows): Reason {
+function rolledBack(rows: Rows): Rows {
+  return rows.filter((row) => row.status === 'rolled_back' && row.attemptDirection === 'rollback');
+}
+
+function rollbackIncomplete(rows: Rows): Reason {
   const left = notRolledBack(rows);
   const failed = left.filter(isFailedRollback);
   const sentences = [
     ...listed('Still on the new version', left.filter(isUntouched)),
     ...listed('Rollback failed', failed),
     ...listed('May be on the new version', [...left.filter(hasUnknownOutcome), ...notUndone(rows)]),
+    ...listed(LEFT_STOPPED, rolledBack(rows).filter(isLeftStopped)),
   ];
   const ids = left.map(({ nodeId }) => nodeId);
   return reason('rollback_incomplete', { count: left.length, ...detail(sentences) }, ids);
 }
 
-export function rollbackCompleted(rows: Rows): Reason {
-  const count = rows.filter((row) => row.status === 'rolled_back' && row.attemptDirection === 'rollback').length;
-  return reason('rollback_completed', { count, ...detail(listed('May be on the new version', notUndone(rows))) });
+function rollbackCompleted(rows: Rows): Reason {
+  const [back, unsure] = [rolledBack(rows), notUndone(rows)];
+  return reason('rollback_completed', {
+    count: back.length,
+    ...(unsure.length > 0 && { not_undone: unsure.length }),
+    ...detail([...listed('May be on the new version', unsure), ...listed(LEFT_STOPPED, back.filter(isLeftStopped))]),
+  });
+}
+
+export function endOfRollback({ nodes }: RolloutSnapshot): End {
+  if (notRolledBack(nodes).length > 0) return { kind: 'finish', status: 'failed', reason: rollbackIncomplete(nodes) };
+  return { kind: 'finish', status: 'rolled_back', reason: rollbackCompleted(nodes) };
 }
 
 /** Final reasons that summarize the rows. They are recomputed when a retry or a late report changes a row. */
-export const SUMMARIES: Readonly<Partial<Record<ReasonCode, (rows: Rows) => Reason>>> = {
+export const SUMMARIES: Readonly<Partial<Record<ReasonCode, typeof allNodesEnded>>> = {
   all_nodes_ended: allNodesEnded,
   no_eligible_targets: noEligibleTargets,
   rollback_completed: rollbackCompleted,

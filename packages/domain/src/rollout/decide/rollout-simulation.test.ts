@@ -63,6 +63,7 @@ test(
       'rollback rolled_back rollback_completed',
       'upgrade canceled canceled_by_operator',
       'upgrade completed all_nodes_ended',
+      'upgrade failed all_nodes_ended',
       'upgrade failed no_eligible_targets',
     ];
     const ends = new Set<string>();

@@ -11,6 +11,7 @@ const TIMEOUT_MS = 600_000;
 const SAMPLE = [
   'rolling within limits, one fault',
   'component of a group that goes back, one order',
+  'forced, one order',
   'breaking canary, two orders',
   'rolling, one order and one fault',
 ];

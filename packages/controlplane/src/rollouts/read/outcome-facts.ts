@@ -1,0 +1,46 @@
+import type { ConditionView } from '@hoodcloud/contracts/http/conditions';
+import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { type OutcomeFacts, rolloutConditions } from '@hoodcloud/domain/rollout/decide/rollout-conditions';
+import { sql } from 'kysely';
+import type { Db } from '../../db/database.ts';
+import { reasonView, storedReason, waitingView } from '../../http/views.ts';
+import type { RolloutRow } from '../store/rollout-row.ts';
+
+export interface OutcomeRow extends RolloutRow {
+  readonly regressed: { readonly node: string; readonly why: Reason } | null;
+}
+
+/** The first node that went wrong after the check of the attempt whose release it still has. */
+const REGRESSED = sql<OutcomeRow['regressed']>`(
+  select jsonb_build_object('node', n.name, 'why', v.watch_reason)
+    from health_validations v join rollout_nodes rn on rn.id = v.rollout_node_id join nodes n on n.id = v.node_id
+   where v.rollout_id = rollouts.id and v.watch_reason is not null and v.regressed_at is not null
+     and rn.status = 'succeeded'
+     and not exists (select from health_validations later
+                      where later.rollout_node_id = rn.id and later.created_at > v.created_at)
+   order by v.regressed_at limit 1)`;
+
+/** Selects rollouts with all that their conditions depend on. */
+export function selectOutcomes(db: Db) {
+  return db.selectFrom('rollouts').selectAll().select(REGRESSED.as('regressed'));
+}
+
+/** The facts as of the rollout's last evaluation. */
+export function outcomeFacts({ regressed, ...row }: OutcomeRow): OutcomeFacts {
+  const statusReason = storedReason(row.status_reason, row.status_reason_params);
+  return {
+    status: row.status,
+    statusReason,
+    // A node leaves the counter when its retry starts, and the summary only when that has succeeded.
+    failedNodes: row.failed_nodes || Number(statusReason?.params.failed ?? 0),
+    waitingFor: waitingView(row.last_decision)?.reasons ?? [],
+    isBusy: false,
+    regression: regressed && reason('upgrade_regressed', { node: regressed.node, why: messageOf(regressed.why) }),
+  };
+}
+
+export function rolloutConditionViews(facts: OutcomeFacts): ConditionView[] {
+  return Object.entries(rolloutConditions(facts)).map(([type, { status, reason: why }]) => {
+    return { type, status, reason: why && reasonView(why), since: null };
+  });
+}
