@@ -186,7 +186,7 @@ longTest('an offline host is skipped, listed at the end, and retried when it rec
   await page.reload();
   await order(page, 'Skip live-s', 'its host is down');
   await says(page, /1 skipped node still needs the upgrade: .*live-s/);
-  await stands(page, 'completed');
+  await stands(page, 'completed with problems');
   await lab.setSilent(silent, false);
   answer('live-s', DONE);
   await order(page, 'Retry live-s', 'its host is back');

@@ -74,7 +74,7 @@ it('force: lifts the threshold pause and stays in effect', async () => {
   await lab.start(rolloutId);
   await lab.until(rolloutId, 'paused');
   await lab.order(rolloutId, 'force');
-  expect(await lab.until(rolloutId, 'completed')).toMatchObject({ failed_nodes: 3 });
+  expect(await lab.until(rolloutId, 'failed')).toMatchObject({ failed_nodes: 3 });
 });
 
 it('a signal sent directly to the workflow is stored as a control once, by the next evaluation', async () => {

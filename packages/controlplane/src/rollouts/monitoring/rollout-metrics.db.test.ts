@@ -52,7 +52,7 @@ it('counts finished rollouts and nodes once, and shows what is active (spec, Pro
   expect(after).toContain('hoodcloud_rollout_node_upgrades_total{chain="testchain",status="succeeded"} 1');
   expect(after).toMatch(/hoodcloud_rollout_duration_seconds_bucket\{le="60",chain="testchain",.*\} 1/);
   expect(after).toMatch(/hoodcloud_rollout_node_upgrade_duration_seconds_bucket\{le="15",.*\} 1/);
-  expect(before).toContain(`rollout_id="${rolloutId}",condition="Succeeded",status="unknown"} 1`);
+  expect(before).toContain('condition="Succeeded",status="unknown"} 1');
   expect(after.match(/condition="Succeeded".*/g)).toEqual(['condition="Succeeded",status="true"} 1']);
   expect(after).not.toContain('hoodcloud_rollout_active{');
 });

@@ -92,7 +92,7 @@ async function showActive(db: Database, { active, progress, phases, conditions }
   for (const row of rollouts) {
     const { id, chain_profile_id: chain, total_nodes: total, pending_nodes: pending } = row;
     for (const { type, status } of rolloutConditionViews(outcomeFacts(row)))
-      conditions.set({ chain, rollout_id: id, condition: type, status }, 1);
+      conditions.inc({ chain, condition: type, status });
     if (isEndedRollout(row.status)) continue;
     active.inc({ chain });
     progress.set({ chain, rollout_id: id }, total === 0 ? 0 : (total - pending) / total);
@@ -143,8 +143,8 @@ export function rolloutInstruments(registry: Registry, lead: () => boolean = () 
     ),
     conditions: gauge(
       'hoodcloud_rollout_condition',
-      ['chain', 'rollout_id', 'condition', 'status'],
-      '1 for the status of Succeeded and NeedsOperator, for active rollouts and the newest one of each component.',
+      ['chain', 'condition', 'status'],
+      'Rollouts by the status of each condition. It counts the active ones, and the newest of each component.',
     ),
     phases: gauge(
       'hoodcloud_rollout_node_phase',
