@@ -61,6 +61,8 @@ export interface SigningReading {
   readonly keys?: SigningKeys;
   readonly standing?: Standing;
   readonly syncCommitteeSeconds?: number;
+  /** By how much its newest block is older than usual. Left out if that is little. */
+  readonly headDelaySeconds?: number;
   /** Left out while the node catches up. */
   readonly currentTurn?: number;
   readonly missableBlocks?: number;

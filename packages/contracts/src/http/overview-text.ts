@@ -1,4 +1,4 @@
-import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/node-health';
+import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node-health/node-health';
 import type { AttentionView, ChainSummary, HealthCounts } from './overview.ts';
 
 /** The label of each kind of item that needs an operator. */

@@ -1,6 +1,6 @@
-import { alertOf } from '@hoodcloud/domain/node/node-alerts';
-import { problemOf } from '@hoodcloud/domain/node/node-conditions';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
+import { alertOf } from '@hoodcloud/domain/node-health/node-alerts';
+import { problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import { groupBy } from '../db/batched.ts';

@@ -9,9 +9,9 @@ import { leaderGauges, metricsLoop } from '../telemetry/leader-metrics.ts';
 export function conditionInstruments(
   registry: Registry,
   lead: () => boolean = () => true,
-): { nodes: Gauge<'chain' | 'type' | 'status'> } {
-  const help = 'Nodes with a condition that is false or unknown, by chain, type of condition and status.';
-  return { nodes: leaderGauges(registry, lead)('hoodcloud_node_conditions', ['chain', 'type', 'status'], help) };
+): { nodes: Gauge<'chain' | 'condition' | 'status'> } {
+  const help = 'Nodes with a condition that is false or unknown, by chain, condition and status.';
+  return { nodes: leaderGauges(registry, lead)('hoodcloud_node_condition', ['chain', 'condition', 'status'], help) };
 }
 
 export function conditionMetrics(db: Database, registry: Registry): Reconciler {
@@ -20,7 +20,7 @@ export function conditionMetrics(db: Database, registry: Registry): Reconciler {
     nodes.reset();
     for (const { chain, conditions } of unwell.values()) {
       for (const [type, { status }] of Object.entries(conditions))
-        if (status !== 'true') nodes.inc({ chain, type, status });
+        if (status !== 'true') nodes.inc({ chain, condition: type, status });
     }
     return 0;
   });

@@ -32,5 +32,17 @@ it.each([
   expect(conditionTexts(view)).toEqual([expect.stringMatching(`^${type}: ${status}.*${why}`)]);
   const registry = new Registry();
   await conditionMetrics(fixture.db, registry).run(new Date());
-  expect(await registry.metrics()).toContain(`{chain="${view.chain_profile_id}",type="${type}",status="${status}"} 1`);
+  expect(await registry.metrics()).toContain(
+    `{chain="${view.chain_profile_id}",condition="${type}",status="${status}"} 1`,
+  );
+});
+
+it('a lone node that applies old blocks is behind, but not one whose chain stands still', async () => {
+  const node = await reportingNode(fixture, { chain: 'lone' });
+  const old = signs('', { standing: 'inactive', headDelaySeconds: 90 });
+  await node.report({});
+  await fixture.db.updateTable('chain_heights').set({ block_interval_ms: 2_000 }).execute();
+  expect(conditionTexts(await node.report(old))).toEqual([expect.stringContaining('45 blocks behind')]);
+  await node.set({ height_grew_at: new Date(Date.now() - 90_000) });
+  expect(conditionTexts(await node.report(old))).toEqual([expect.stringContaining('No new block')]);
 });

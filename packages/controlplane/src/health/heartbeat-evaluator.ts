@@ -1,6 +1,6 @@
-import { problemOf } from '@hoodcloud/domain/node/node-conditions';
-import { evaluateNodeState, NOT_EVALUATED } from '@hoodcloud/domain/node/node-health';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
+import { problemOf } from '@hoodcloud/domain/node-health/node-conditions';
+import { evaluateNodeState, NOT_EVALUATED } from '@hoodcloud/domain/node-health/node-health';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import { sql } from 'kysely';

@@ -10,7 +10,7 @@ import {
 } from '@hoodcloud/domain/health/chain-height';
 import { isStalledBehindReference } from '@hoodcloud/domain/health/height-progress';
 import { agreedHeight } from '@hoodcloud/domain/health/height-witnesses';
-import { isLagging, lagOf } from '@hoodcloud/domain/health/lag';
+import { isLagging, lagByAge, lagOf } from '@hoodcloud/domain/health/lag';
 import { isSigningFault } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';
@@ -169,9 +169,12 @@ function judgeOne(
   const leftBehind = isCutOff ? Math.max((bestHeight ?? 0) - (own.height ?? 0), seen.behind ?? 0) : 0;
   const signing = signingOf(heartbeat.components, seen, { isStuck, leftBehind, previous: node.signing });
   node.signing = signing;
+  const delayMs = Math.max(0, ...heartbeat.components.map((one) => 1000 * (one.signing?.headDelaySeconds ?? 0)));
+  const behind = Math.max(seen.behind ?? 0, lagByAge(delayMs, node.now - (own.grewAt ?? 0), blockIntervalMs));
   const maxLag = chain?.health.reference?.max_lag_blocks;
-  const lagging = seen.sync_status === 'synced' && isLagging(lagOf(seen, bestHeight) ?? 0, blockIntervalMs, maxLag);
-  const judged = { ...evaluation, ...(signing && { signing }), ...(lagging && { lagging }) };
+  const lagging =
+    seen.sync_status === 'synced' && isLagging(lagOf({ ...seen, behind }, bestHeight) ?? 0, blockIntervalMs, maxLag);
+  const judged = { ...evaluation, ...(signing && { signing }), ...(lagging && { lagging, behind }) };
   // Only a reference that still answers can show that the whole chain has halted at the node's height.
   const isAtHead = (node.reference?.height ?? -2) >= (own.height ?? 0) - 1 && seen.error === undefined;
   node.applyEvaluation(asShown(judged, isStuck && !isAtHead), heartbeat.clockSkewMs);

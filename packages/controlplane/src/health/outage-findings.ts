@@ -8,7 +8,7 @@ import { type Finding, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { isUnobserved } from '../nodes/node-conditions.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
 import { maxBlockIntervalMs } from './heartbeat-ingest.ts';
-import { hostOf, type Suspect } from './suspects.ts';
+import { chainsOf, hostOf, type Suspect } from './suspects.ts';
 import { isInDoubt, type Surroundings } from './validator-findings.ts';
 
 const HALTED_MS = 15_000;
@@ -115,6 +115,7 @@ function offlineFinding(key: string, nodes: readonly Suspect[]): Finding {
     reason: why,
     lastsMs: OFFLINE_MS,
     cause: key,
+    details: chainsOf(nodes),
     isAccepted: resolvedAfter(since),
   };
 }

@@ -43,3 +43,8 @@ export async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
 export function hostOf({ host, id, name }: Suspect): NonNullable<Suspect['host']> {
   return host ?? { id, name };
 }
+
+/** The details of an incident that stands for all of these nodes. */
+export function chainsOf(nodes: readonly Suspect[] = []): { chain_profile_ids: string[] } {
+  return { chain_profile_ids: [...new Set(nodes.map(({ chain }) => chain))] };
+}

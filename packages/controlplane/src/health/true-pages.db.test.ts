@@ -4,6 +4,7 @@ import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
+import { wants } from '../notifications/channel-filter.ts';
 import { HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
 import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
 
@@ -60,6 +61,24 @@ it('a dead host with validators is one page, ten seconds after it counts as offl
   for (const { name } of nodes) expect(open[0].summary).toContain(name);
   expect(await pages(nodes[0], 600)).toHaveLength(1);
 });
+
+it.each([{}, validator('AA')])(
+  'the one page for a dead host reaches the pager of each of its chains (%#)',
+  async (report) => {
+    const [first, one] = [chain, await aNode(report, 'shared')];
+    chain = randomUUID();
+    const other = await aNode(report, 'shared');
+    for (const node of [one, other]) await silence(node);
+    const [{ id }, ...more] = await pages(one, 60);
+    expect(more).toEqual([]);
+    for (const node of [one, other]) await node.set({ last_heartbeat_at: new Date() });
+    await pages(one, 0);
+    const events = await fixture.db.selectFrom('events').selectAll().where('subject_id', '=', id).execute();
+    const heardBy = (name) =>
+      events.filter((event) => wants({ type: 'pagerduty', min_severity: 'critical', chains: [name] }, event));
+    expect([first, chain, 'another'].map((name) => heardBy(name).length)).toEqual([2, 2, 0]);
+  },
+);
 
 it('an older incident of one validator does not hide the death of its host', async () => {
   const [old, other] = [await aNode(validator('AA'), 'w'), await aNode(validator('BB'), 'w')];

@@ -1,4 +1,4 @@
-import { problemOf } from '@hoodcloud/domain/node/node-conditions';
+import { problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';

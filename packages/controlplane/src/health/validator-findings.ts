@@ -7,7 +7,7 @@ import type { Db } from '../db/database.ts';
 import { type Finding, type LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
 import { loadSharedKeys, type SharedKeys, startBansOf } from '../nodes/shared-keys.ts';
-import { hostOf, type Suspect } from './suspects.ts';
+import { chainsOf, hostOf, type Suspect } from './suspects.ts';
 
 export const ACTOR = 'system:validator-watch';
 /** Longer than a heartbeat, so that one reading or a quick restart pages nobody. */
@@ -135,6 +135,7 @@ function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): 
   const why = reason('signing_unknown', { node, cause: 'its agent is offline' });
   return {
     ...criticalFinding('validator_not_signing', id, why, beside + adviceOf(validator, false, rivals), id),
+    details: chainsOf(around.offlineHosts.get(host)),
     lastsMs: OFFLINE_MS,
     isExcused: around.isRecovering,
     // A warning of a second signer must not get lost in the page of another node.

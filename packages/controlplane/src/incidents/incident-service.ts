@@ -3,6 +3,7 @@ import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { IncidentsTable } from '../db/generated/tables.ts';
 import { appendEvent } from '../events/append-event.ts';
+import { chainsIn } from './open-incident.ts';
 
 type IncidentRow = Selectable<IncidentsTable>;
 
@@ -88,6 +89,6 @@ async function appendChange(
 ): Promise<void> {
   const { id: subjectId, node_id: nodeId, rollout_id: rolloutId, category, summary, severity } = row;
   const chain_profile_id = row.chain_profile_id ?? undefined;
-  const data = { ...cause, chain_profile_id, category, summary, incident_severity: severity };
+  const data = { ...cause, ...chainsIn(row.details), chain_profile_id, category, summary, incident_severity: severity };
   await appendEvent(db, { kind, subjectType: 'incident', subjectId, nodeId, rolloutId, actor, data });
 }

@@ -70,7 +70,11 @@ export class LastingIncidents {
     }
     const write = async (tx: Db): Promise<void> => {
       for (const finding of due) {
-        const context = { cause: finding.cause, preceded_by: namesRollout && (await rolloutBefore(tx, finding)) };
+        const context = {
+          ...finding.details,
+          cause: finding.cause,
+          preceded_by: namesRollout && (await rolloutBefore(tx, finding)),
+        };
         await openIncident(tx, { ...finding, ...textOf(finding, context), actor });
       }
       for (const { id } of over) await resolveIncident(tx, { id, actor, reason: whenOver }, { why: whenOver });
@@ -128,9 +132,12 @@ export class LastingIncidents {
 /** The text follows the finding, while its context stays as it was when the incident opened. */
 function textOf(
   { summary, details }: Finding,
-  { cause, preceded_by }: StoredIncident['details'],
+  { cause, preceded_by, chain_profile_ids }: StoredIncident['details'],
 ): Pick<NewIncident, 'summary' | 'details'> {
-  return { summary: preceded_by ? `${summary} ${preceded_by}` : summary, details: { ...details, cause, preceded_by } };
+  return {
+    summary: preceded_by ? `${summary} ${preceded_by}` : summary,
+    details: { ...details, cause, preceded_by, chain_profile_ids },
+  };
 }
 
 /** A sentence about the last change within an hour: of the node itself, or else of its chain. */

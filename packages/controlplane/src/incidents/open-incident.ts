@@ -52,9 +52,20 @@ export async function openIncident(db: Db, incident: NewIncident): Promise<strin
     reason: incident.reason,
     severity: incident.severity,
     actor: incident.actor,
-    data: { category: incident.category, summary: incident.summary, chain_profile_id: incident.chain },
+    data: {
+      category: incident.category,
+      summary: incident.summary,
+      chain_profile_id: incident.chain,
+      ...chainsIn(incident.details),
+    },
   });
   return opened.id;
+}
+
+/** An incident of several chains lists them in its details, so that the channels of each receive its events. */
+export function chainsIn(details: unknown = {}): { chain_profile_ids?: string[] } {
+  const { chain_profile_ids } = details as { chain_profile_ids?: string[] };
+  return chain_profile_ids ? { chain_profile_ids } : {};
 }
 
 /** Updates the text of an incident whose cause has changed while it was open. */

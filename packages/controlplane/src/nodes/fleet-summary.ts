@@ -1,5 +1,5 @@
 import type { FleetSummary } from '@hoodcloud/contracts/http/nodes';
-import type { HealthFacts } from '@hoodcloud/domain/node/node-health';
+import type { HealthFacts } from '@hoodcloud/domain/node-health/node-health';
 import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';

@@ -1,11 +1,11 @@
 import type { ConditionView } from '@hoodcloud/contracts/http/conditions';
+import { isRecovering } from '@hoodcloud/domain/node/silence';
 import {
   NODE_CONDITION_TYPES,
   type NodeConditions,
   type NodeObservation,
   nodeConditions,
-} from '@hoodcloud/domain/node/node-conditions';
-import { isRecovering } from '@hoodcloud/domain/node/silence';
+} from '@hoodcloud/domain/node-health/node-conditions';
 import { MANY_MISSES } from '@hoodcloud/domain/signing/miss-rate';
 import type { NodeState } from '@hoodcloud/domain/state/node-state';
 import { type RawBuilder, sql } from 'kysely';

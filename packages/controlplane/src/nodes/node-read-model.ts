@@ -3,7 +3,7 @@ import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
 import { type NodeListQuery, type NodeView, nodeSchema } from '@hoodcloud/contracts/http/nodes';
 import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
 import { driftOf } from '@hoodcloud/domain/health/version-drift';
-import { displayState } from '@hoodcloud/domain/node/node-health';
+import { displayState } from '@hoodcloud/domain/node-health/node-health';
 import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { agentRelease, isAgentOutdated } from '@hoodcloud/domain/release/agent-binary';
 import { APPLICATION_HEALTHS } from '@hoodcloud/domain/state/node-state';

@@ -15,7 +15,8 @@ const PAGE: FilteredEvent = { kind: 'incident_opened', severity: 'critical', cha
 /** Whether an event passes a channel's filter. An event without a chain never passes a chain filter. */
 export function wants(filter: ChannelFilter, event: FilteredEvent): boolean {
   const { events, chains, min_severity } = filter;
-  if (chains && (event.chain_profile_id === null || !chains.includes(event.chain_profile_id))) return false;
+  const affected = [event.chain_profile_id, event.data.chain_profile_ids].flat();
+  if (chains && !chains.some((chain) => affected.includes(chain))) return false;
   if (event.kind === 'incident_resolved' && owesEnd(filter, event)) return true;
   if (events === undefined ? !isUsual(filter, event) : events !== 'all' && !events.includes(event.kind)) return false;
   return WEIGHT[followsIncidents(filter) ? severityOf(event) : event.severity] >= WEIGHT[min_severity];

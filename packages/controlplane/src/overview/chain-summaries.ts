@@ -1,5 +1,5 @@
 import type { ChainSummary, HealthCounts } from '@hoodcloud/contracts/http/overview';
-import { HEALTH_CLASSES, healthClassOf } from '@hoodcloud/domain/node/node-health';
+import { HEALTH_CLASSES, healthClassOf } from '@hoodcloud/domain/node-health/node-health';
 import { chainHeights } from '../chains/chain-read-model.ts';
 import type { Db } from '../db/database.ts';
 import type { ChainFiles } from '../manifests/chain-files.ts';

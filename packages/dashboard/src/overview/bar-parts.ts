@@ -1,6 +1,6 @@
 import type { ChainSummary, HealthCounts, RunningView } from '@hoodcloud/contracts/http/overview';
 import { nodesIn } from '@hoodcloud/contracts/http/overview-text';
-import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node/node-health';
+import { HEALTH_CLASSES, type HealthClass } from '@hoodcloud/domain/node-health/node-health';
 import type { BarPart } from '../components/stacked-bar.tsx';
 
 const HEALTH_COLORS: Readonly<Record<HealthClass, string>> = {

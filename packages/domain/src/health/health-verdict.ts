@@ -217,7 +217,7 @@ function bySigning(
       : { kind: 'stalled', reasons: [proof.reason] };
   }
   if (worse) return worse;
-  const syncing = answered.slice(-policy.consecutive).some(({ syncStatus }) => syncStatus === 'syncing');
+  const syncing = answered.slice(-policy.consecutive).some((one) => one.syncStatus === 'syncing' || one.lagging);
   const outcome = { isHalted: progress?.kind === 'chain_halted', note: proof?.kind === 'signed' ? proof.note : null };
   return {
     kind: 'healthy',

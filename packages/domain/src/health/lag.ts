@@ -26,3 +26,15 @@ export const MAX_LAG_MS = 20_000;
 export function isLagging(lag: number, blockIntervalMs: number | null, maxLagBlocks = DEFAULT_MAX_LAG_BLOCKS): boolean {
   return lag > maxLagBlocks && lag * (blockIntervalMs ?? 0) > MAX_LAG_MS;
 }
+
+/** A block carries the time of the one before it, so on a chain that limps, even the newest is old when it arrives. */
+const OLD_BLOCK = { delayMs: 30_000, arrivedWithinMs: 15_000 } as const;
+
+/**
+ * How many blocks a node is behind by the age of those that it applies, which needs no other node. 0 if that shows nothing.
+ * @param stillMs how long ago its height grew
+ */
+export function lagByAge(headDelayMs: number, stillMs: number, blockIntervalMs: number | null): number {
+  const isOld = stillMs <= OLD_BLOCK.arrivedWithinMs && headDelayMs - stillMs > OLD_BLOCK.delayMs;
+  return isOld && blockIntervalMs ? Math.round(headDelayMs / blockIntervalMs) : 0;
+}

@@ -56,6 +56,15 @@ it('reports no turn in progress while the node misses blocks and gains on its ch
   expect(await behind(40, 'SSSSS')).toHaveProperty('currentTurn');
 });
 
+it("reports by how much its newest block has aged, whatever the error of the host's clock", async () => {
+  const read = follow();
+  const delayAt = async (minutes) => {
+    node.blockTime = new Date(Date.now() - minutes * 60_000).toISOString();
+    return Math.round(((await read('S')).headDelaySeconds ?? 0) / 60);
+  };
+  expect([await delayAt(60), await delayAt(63), await delayAt(60)]).toEqual([0, 3, 0]);
+});
+
 it('reports what the chain recorded, however the blocks fall between readings', async () => {
   const blocks = fc.string({ unit: fc.constantFrom(...'SPNM-'), maxLength: 14, size: 'max' });
   await fc.assert(

@@ -1,4 +1,5 @@
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
+import { MAX_LAG_MS } from '@hoodcloud/domain/health/lag';
 import { asRecord, asText, heightOf } from '@hoodcloud/domain/release/import/announcement';
 import { type Approach, approachAfter } from '@hoodcloud/domain/signing/closing-in';
 import { MARKS, TURNS_KEPT } from '@hoodcloud/domain/signing/turns';
@@ -69,6 +70,8 @@ class CometbftReader implements SigningReader {
   #validator: Validator | null = null;
   #backfill = BACKFILL;
   #leftAloneUntil = 0;
+  /** The least age that a newest block has had. It includes the error of the host's clock. */
+  #leastAgeMs = Number.POSITIVE_INFINITY;
 
   constructor(endpoint: Endpoint, dataDir: string | undefined, isCertain: boolean) {
     this.unit = isCertain ? 'block' : null;
@@ -109,10 +112,17 @@ class CometbftReader implements SigningReader {
     return {
       ...identity,
       ...(power && { power }),
+      ...this.#headDelay(at - status.blockTimeMs),
       ...(!isClosingIn && { currentTurn: latest + 1 }),
       ...standing,
       ...unread,
     };
+  }
+
+  #headDelay(ageMs: number): SigningReading {
+    if (ageMs < this.#leastAgeMs) this.#leastAgeMs = ageMs;
+    const delayMs = ageMs - Math.max(0, this.#leastAgeMs);
+    return delayMs > MAX_LAG_MS ? { headDelaySeconds: Math.min(Math.round(delayMs / 1000), 2 ** 32 - 1) } : {};
   }
 
   #validatorOf(process: RunningProcess, { address, network }: Status, turns: TurnLog): Validator {

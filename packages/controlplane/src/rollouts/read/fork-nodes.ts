@@ -2,6 +2,7 @@ import type { Fork } from '@hoodcloud/domain/fork/fork';
 import type { ForkPosition } from '@hoodcloud/domain/fork/fork-position';
 import { type ForkNodeFacts, type ForkReading, isBeyondFork } from '@hoodcloud/domain/fork/fork-readiness';
 import { evaluateFork, type ForkState } from '@hoodcloud/domain/fork/fork-verdict';
+import { isSyncing } from '@hoodcloud/domain/node-health/node-conditions';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { compareBaseVersions } from '@hoodcloud/domain/release/find/compare-versions';
 import { isSameVersion } from '@hoodcloud/domain/release/find/version-scheme';
@@ -11,6 +12,7 @@ import type { Db } from '../../db/database.ts';
 import { storedReason } from '../../http/views.ts';
 import { DOWN_AS } from '../../nodes/down-as.ts';
 import { HEARTBEAT_MS, isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
+import { loadUnwell } from '../../nodes/node-conditions.ts';
 import { PEERS_OF_PART } from '../../nodes/node-readings.ts';
 import { fieldsOf, targetArtifacts } from '../release/target-artifacts.ts';
 import { forkOf, loadForkPositions } from '../snapshot/load-fork-positions.ts';
@@ -154,6 +156,7 @@ async function loadNodesOfClient(
   const rivals = await loadRivals(db, rollout);
   const armedWith = new Map(rivals.flatMap(({ armed, target_version }) => armed.map((id) => [id, target_version])));
   const armedBefore = new Set(rivals.flatMap(({ armed_before }) => armed_before));
+  const unwell = await loadUnwell(db, now, sql`n.chain_profile_id = ${rollout.chain_profile_id}`);
   const restarts = await loadOpenRestarts(db, rollout.chain_profile_id, now);
   const releases = [rollout, ...rivals];
   // The recorded version follows a swap only with its result, but the checksum does at once.
@@ -190,7 +193,7 @@ async function loadNodesOfClient(
     armedWith: armedWith.get(row.id) ?? null,
     votingPower: row.power === null ? null : BigInt(row.power),
     isStandby: row.down_as === 'standby',
-    isSyncing: row.sync_status === 'syncing',
+    isSyncing: isSyncing(unwell.get(row.id)?.conditions),
     isNotSigning: row.signing_status === 'not_signing',
     runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),
     online: isOnline(row.seen_ms === null ? null : new Date(row.seen_ms), now),
@@ -249,7 +252,7 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .leftJoin('rollout_nodes as rn', (join) =>
         join.onRef('rn.node_id', '=', 'n.id').on('rn.rollout_id', '=', rollout.id),
       )
-      .select(['n.id', 'n.name', 'n.node_type', 'n.sync_status', HEARTBEAT_MS.as('seen_ms'), 'c.running_checksum'])
+      .select(['n.id', 'n.name', 'n.node_type', HEARTBEAT_MS.as('seen_ms'), 'c.running_checksum'])
       .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message', 'rn.was_armed'])
       .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error', 'rn.stage_error_permanent'])
       .select(sql<number | null>`date_part('epoch', rn.stage_changed_at) * 1000`.as('stage_changed_ms'))

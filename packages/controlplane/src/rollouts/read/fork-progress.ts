@@ -8,7 +8,7 @@ import { expectedAt } from '@hoodcloud/domain/health/chain-height';
 import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Db } from '../../db/database.ts';
-import { reasonView } from '../../http/views.ts';
+import { conditionView } from '../../http/views.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { type ForkNodeRow, type LoadedFork, loadFork } from './fork-nodes.ts';
@@ -67,9 +67,8 @@ function progressView(
 }
 
 function nodeView(node: ForkNode & ForkNodeRow): NodeView {
-  const { text } = node.readiness;
-  const { status, reason } = node.readiness.condition;
-  const isReady = status === 'true';
+  const { text, condition } = node.readiness;
+  const isReady = condition.status === 'true';
   return {
     node_id: node.id,
     node_name: node.name,
@@ -82,7 +81,7 @@ function nodeView(node: ForkNode & ForkNodeRow): NodeView {
     detail: isReady ? null : detailOf(node),
     stage: node.stage,
     problem: node.problem,
-    conditions: [{ type: 'ForkReady', status, reason: reason && reasonView(reason), since: null }],
+    conditions: [conditionView('ForkReady', condition)],
   };
 }
 

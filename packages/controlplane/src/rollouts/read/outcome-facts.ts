@@ -3,7 +3,7 @@ import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reason
 import { type OutcomeFacts, rolloutConditions } from '@hoodcloud/domain/rollout/decide/rollout-conditions';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
-import { reasonView, storedReason, waitingView } from '../../http/views.ts';
+import { conditionView, storedReason, waitingView } from '../../http/views.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 
 export interface OutcomeRow extends RolloutRow {
@@ -40,7 +40,5 @@ export function outcomeFacts({ regressed, ...row }: OutcomeRow): OutcomeFacts {
 }
 
 export function rolloutConditionViews(facts: OutcomeFacts): ConditionView[] {
-  return Object.entries(rolloutConditions(facts)).map(([type, { status, reason: why }]) => {
-    return { type, status, reason: why && reasonView(why), since: null };
-  });
+  return Object.entries(rolloutConditions(facts)).map(([type, condition]) => conditionView(type, condition));
 }

@@ -3,6 +3,7 @@ import { type GovernanceWatch, governanceWatchSchema } from '@hoodcloud/contract
 import { presetOf } from '@hoodcloud/contracts/presets/extended-profile';
 import type { CandidateNode } from '@hoodcloud/domain/governance/node-to-ask';
 import type { Voter } from '@hoodcloud/domain/governance/poll-step';
+import { isSyncing } from '@hoodcloud/domain/node-health/node-conditions';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { loadUnwell } from '../../nodes/node-conditions.ts';
@@ -39,7 +40,7 @@ export async function readChainNodes(db: Db, { chain, binary }: WatchedChain): P
      where n.chain_profile_id = ${chain} and n.removed_at is null and n.joined_at is not null
      order by n.name`.execute(db);
   const unwell = await loadUnwell(db, new Date(), sql`n.chain_profile_id = ${chain}`);
-  return rows.map((row) => ({ ...row, isSyncing: unwell.get(row.id)?.conditions.Synced.status === 'false' }));
+  return rows.map((row) => ({ ...row, isSyncing: isSyncing(unwell.get(row.id)?.conditions) }));
 }
 
 /** The nodes that have a say about the plan, also while they cannot be asked. */

@@ -1544,6 +1544,13 @@ export declare type SigningReport = Message<"hoodcloud.agent.v1.SigningReport"> 
    * @generated from field: hoodcloud.agent.v1.VotingPower power = 65;
    */
   power?: VotingPower | undefined;
+
+  /**
+   * Only on CometBFT: by how much its newest block is older than any that this agent has seen at the head.
+   *
+   * @generated from field: uint32 head_delay_seconds = 71;
+   */
+  headDelaySeconds: number;
 };
 
 /**

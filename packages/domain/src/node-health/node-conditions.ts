@@ -1,11 +1,11 @@
 import { type Condition, falseBecause, TRUE, unknownBecause } from '../conditions/condition.ts';
 import { isCrashLooping } from '../health/crash-loop.ts';
+import { OFFLINE_AFTER_MS } from '../node/silence.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { missedOf, missesOften } from '../signing/miss-rate.ts';
 import type { Signing } from '../signing/signing.ts';
 import type { ApplicationHealth, SyncStatus } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
-import { OFFLINE_AFTER_MS } from './silence.ts';
 
 /** In the order of cause and effect, so the first that is not true explains the others. */
 export const NODE_CONDITION_TYPES = ['Connected', 'Running', 'Healthy', 'Synced', 'Signing'] as const;
@@ -106,4 +106,9 @@ export function problemOf(conditions: NodeConditions): Reason | null {
   return (
     (all.find(({ status }) => status === 'false') ?? all.find(({ status }) => status === 'unknown'))?.reason ?? null
   );
+}
+
+/** Whether it is behind its chain without being stuck. */
+export function isSyncing(conditions: NodeConditions | undefined): boolean {
+  return conditions?.Synced.status === 'false' && conditions.Synced.reason?.code !== 'sync_stalled';
 }
