@@ -36,7 +36,7 @@ export const MUTANTS = [
     name: 'old-signatures-count',
     guarantee: 'A validator passes only after its new process has signed.',
     file: `${DOMAIN}/health/health-verdict.ts`,
-    find: "if (proof?.kind === 'pending') {",
+    find: "if (proof?.kind === 'pending' && worse?.kind !== 'failed') {",
     replace: "if (proof?.kind === 'pending' && standsStill) {",
     test: `${DOMAIN}/health/signing-verdict.test.ts`,
   },

@@ -114,8 +114,9 @@ function countsOf(events: readonly EventView[]): string {
 function headline(event: EventView): string {
   const chain = event.chain_profile_id ? `${event.chain_profile_id}: ` : '';
   const about = event.node_name ?? (event.rollout_id ? `rollout ${event.rollout_id.slice(0, 8)}` : '');
-  const left = event.reason?.params.not_upgraded;
-  const what = happening(event) + (left === undefined ? '' : `, ${left} skipped and not upgraded`);
+  const { not_upgraded: left, failed } = event.reason?.params ?? {};
+  const failures = event.kind === 'rollout_completed' && failed ? `, ${failed} failed` : '';
+  const what = happening(event) + failures + (left === undefined ? '' : `, ${left} skipped and not upgraded`);
   return about === '' ? `${chain}${what}` : `${chain}${what} (${about})`;
 }
 
