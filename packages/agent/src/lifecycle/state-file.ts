@@ -17,8 +17,16 @@ export interface StateFile<T> {
   write(value: T): Promise<boolean>;
 }
 
-/** By path: a value that is not on disk yet, and the file's text that it replaces. */
-const unsaved = new Map<string, { readonly text: string; readonly replaces: string }>();
+/** A value that is not on disk yet. */
+interface Unsaved {
+  readonly text: string;
+  /** The texts that the file may have meanwhile. Any other is a later write of another process. */
+  replaces: readonly string[];
+  saving?: Promise<boolean>;
+}
+
+/** By path. */
+const unsaved = new Map<string, Unsaved>();
 
 export function intentFile(stateDir: string, binaryName: string): StateFile<RunIntent> {
   return stateFile(join(stateDir, 'run-intent', `${binaryName}.json`));
@@ -56,19 +64,28 @@ export function stateFile<T>(path: string): StateFile<T> {
   return {
     read: () => {
       const [text, pending] = [onDisk(), unsaved.get(path)];
-      return parseJson<T>(pending?.replaces === text ? pending.text : text);
+      return parseJson<T>(pending?.replaces.includes(text) ? pending.text : text);
     },
     write: async (value) => {
-      const pending = { text: JSON.stringify(value), replaces: onDisk() };
+      const earlier = unsaved.get(path);
+      const pending: Unsaved = { text: JSON.stringify(value), replaces: [onDisk()] };
+      if (earlier) pending.replaces = [...pending.replaces, ...earlier.replaces, earlier.text];
       unsaved.set(path, pending);
-      try {
-        // The reserve of a rollback is counted out for its record and its files.
-        if (pending.text !== pending.replaces) await withReserveIn([], () => writeStateJson(path, value));
-        if (unsaved.get(path) === pending) unsaved.delete(path);
-        return true;
-      } catch {
-        return false;
-      }
+      // Writes take turns, or a slow one would land on top of a later stop or ban.
+      pending.saving = earlier?.saving?.then(() => save(pending, value)) ?? save(pending, value);
+      return pending.saving;
     },
   };
+
+  async function save(pending: Unsaved, value: T): Promise<boolean> {
+    try {
+      pending.replaces = [onDisk()];
+      // The reserve of a rollback is counted out for its record and its files.
+      if (!pending.replaces.includes(pending.text)) await withReserveIn([], () => writeStateJson(path, value));
+      if (unsaved.get(path) === pending) unsaved.delete(path);
+      return true;
+    } catch {
+      return false;
+    }
+  }
 }

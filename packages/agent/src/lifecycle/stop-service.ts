@@ -77,12 +77,14 @@ export function followStartsInHold(service: ManagedService): void {
 
 async function recordStop(service: ManagedService, { purpose, ifDown, holds }: Omit<Stop, 'signal'>): Promise<void> {
   if (purpose === 'ban') return service.setFenced(true);
-  // A start that is still waiting would otherwise lift the hold.
-  await endKeyCheck(service);
   if (purpose === 'by_hand') {
-    await service.set('stopped');
+    // In one write, so that a start which is called off finds the reason.
+    const stopped = withState(await service.stored(), 'stopped', service.parts.now());
+    await service.parts.intent.write({ ...stopped, asksUntilMs: undefined });
     return holds ? service.setFenced(false) : undefined;
   }
+  // A start that is still waiting would otherwise lift the hold.
+  await endKeyCheck(service);
   const observed = await service.observe(purpose === 'undo').catch((error: unknown) => {
     // An undo creates the container again from its backup.
     if (purpose === 'undo' && error instanceof ServiceRemoved) return null;
