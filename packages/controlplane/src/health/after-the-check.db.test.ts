@@ -150,3 +150,16 @@ it('an unchanged validator that stops signing holds the rollout, unless somebody
   await node.report({});
   expect(await troubledBy(signs('SSMMMMM'))).toMatchObject([{ regressedAt: expect.any(Number) }]);
 });
+
+it('a release is not blamed for a validator whose sentries somebody has stopped', async () => {
+  const [node, sentry] = [await aNode({ chain: 'alone' }), await aNode({ chain: 'alone' })];
+  await node.set({ node_type: 'validator' });
+  await sentry.set({ node_type: 'sentry' });
+  const { rollout_id } = await passedCheck(node);
+  await node.report({ metrics: metricsOf({ height: 0 }) });
+  for (const active of [true, false]) {
+    await sentry.report({ active });
+    await node.watch();
+    expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toHaveLength(Number(active));
+  }
+});

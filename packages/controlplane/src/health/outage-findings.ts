@@ -114,7 +114,7 @@ function offlineFinding(key: string, nodes: readonly Suspect[]): Finding {
     summary: `${what} not report. ${messageOf(why)} Check the power, the network and the agent's service. The nodes may still be running.`,
     reason: why,
     lastsMs: OFFLINE_MS,
-    cause: key,
+    cause: { key, since },
     details: chainsOf(nodes),
     isAccepted: resolvedAfter(since),
   };

@@ -88,6 +88,20 @@ it('an older incident of one validator does not hide the death of its host', asy
   expect(await other.incidents(20)).toMatchObject([{ category: 'validator_not_signing' }]);
 });
 
+it('the page for an earlier outage of a host does not hide its next one', async () => {
+  const [first, rpc] = [await aNode(validator('AA'), 'twice'), await aNode({}, 'twice')];
+  for (const node of [first, rpc]) await silence(node);
+  const [{ id }] = await pages(first, 60);
+  await resolveIncident(fixture.db, { id, actor: 'key:ann' });
+  expect(await pages(first, 60)).toEqual([]);
+  await fixture.db
+    .updateTable('incidents')
+    .set({ created_at: fixture.at(-60) })
+    .where('id', '=', id)
+    .execute();
+  expect(await pages(first, 60)).toMatchObject([{ category: 'host_offline' }]);
+});
+
 it('many hosts that fall silent together are one page', async () => {
   const nodes = [];
   for (let count = 0; count < 6; count += 1) nodes.push(await aNode());

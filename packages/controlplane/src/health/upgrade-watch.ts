@@ -1,5 +1,6 @@
 import type { Bystander } from '@hoodcloud/domain/health/health-input';
-import { type Trouble, type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
+import { TROUBLES, type Trouble, type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
+import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { messageOf, type ReasonCode, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
@@ -61,7 +62,7 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
       const suspects = await loadSuspects(db, at, new Date(sweeps ? 0 : ranAt - OVERLAP_MS));
       ranAt = now;
       if (suspects.size === 0) return 0;
-      const sharedBy = new Map<string, { shared: Trouble[]; bystanders: Bystander[] }>();
+      const sharedBy = new Map<string, { shared: Trouble[]; bystanders: Bystander[]; areSentriesDown: boolean }>();
       let changed = 0;
       const chosen = sql`id = any(${[...suspects.keys()]}::uuid[])`;
       for await (const check of loadValidations(db, chosen, sql`${new Date(now - READINGS_MS)}`)) {
@@ -71,13 +72,17 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
         const others = sharedBy.get(check.rolloutId) ?? {
           shared: await sharedTrouble(db, check, at),
           bystanders: await loadBystanders(db, check, at),
+          areSentriesDown: await areSentriesDown(db, check.chainProfileId),
         };
         sharedBy.set(check.rolloutId, others);
         const input = inputOf(check, chain, { now, peers: null, silenceCountsFrom: 0 });
         const { passedAt, crashed, wasForced, isLatest } = suspect;
+        const isBehindSentries = check.nodeType === VALIDATOR || check.baseline.signing?.isValidator;
+        const isCutOff = isBehindSentries && others.areSentriesDown;
         const verdict = watchUpgrade({
           ...input,
           ...others,
+          ...(isCutOff && { shared: TROUBLES }),
           passedAt,
           crashed,
           isLatest,
@@ -131,7 +136,15 @@ async function sharedTrouble(db: Db, { rolloutId, chainProfileId }: OpenValidati
            count(*) filter (where n.application_health = 'degraded') > greatest(1, count(*) / 2) as health
       from nodes n
      where n.chain_profile_id = ${chainProfileId} and ${onlineAt(now)} and ${isUnchanged(rolloutId)}`.execute(db);
-  return (['signing', 'lag', 'health'] as const).filter((trouble) => rows[0]?.[trouble]);
+  return TROUBLES.filter((trouble) => rows[0]?.[trouble]);
+}
+
+/** Whether the chain has sentries and all of them are down, which no release on a validator has caused. */
+async function areSentriesDown(db: Db, chain: string): Promise<boolean> {
+  const { rows } = await sql<{ down: boolean | null }>`
+    select bool_and(state = 'down') as down from nodes
+     where chain_profile_id = ${chain} and node_type = ${SENTRY} and removed_at is null`.execute(db);
+  return rows[0]?.down === true;
 }
 
 function record(db: Database, check: OpenValidation, suspect: Suspect, verdict: WatchVerdict): Promise<boolean> {

@@ -13,7 +13,7 @@ export interface Finding extends Omit<NewIncident, 'actor'> {
   /** It keeps its incident open, but opens none, as while a rollout is changing the node. */
   readonly isExcused?: boolean;
   /** Findings with the same cause get one incident between them: that of the first which is due. */
-  readonly cause?: string;
+  readonly cause?: { readonly key: string; readonly since: Date };
   /** Whether the person who last resolved its incident has accepted it. Omitted: it cannot be accepted. */
   readonly isAccepted?: (resolved: StoredIncident) => boolean | Promise<boolean>;
 }
@@ -72,7 +72,7 @@ export class LastingIncidents {
       for (const finding of due) {
         const context = {
           ...finding.details,
-          cause: finding.cause,
+          cause: finding.cause?.key,
           preceded_by: namesRollout && (await rolloutBefore(tx, finding)),
         };
         await openIncident(tx, { ...finding, ...textOf(finding, context), actor });
@@ -94,11 +94,16 @@ export class LastingIncidents {
       ({ dedupeKey: key, lastsMs = 0 }) => !open.has(key) && now - (this.#foundSince.get(key) ?? now) >= lastsMs,
     );
     const accepted = await this.accepted(db, lasting);
-    // An incident that was opened for something else has not told anybody of this cause.
-    const reported = new Set(findings.map(({ dedupeKey: key }) => (open.get(key) ?? accepted.get(key))?.details.cause));
+    const reported = new Set(
+      findings.map(({ dedupeKey, cause }) => {
+        const known = open.get(dedupeKey) ?? accepted.get(dedupeKey);
+        // An incident that was opened earlier, or for something else, has not told anybody of this cause.
+        return cause && known && known.created_at > cause.since ? known.details.cause : undefined;
+      }),
+    );
     return lasting.filter(({ dedupeKey, cause }) => {
-      if (accepted.has(dedupeKey) || (cause !== undefined && reported.has(cause))) return false;
-      reported.add(cause);
+      if (accepted.has(dedupeKey) || (cause !== undefined && reported.has(cause.key))) return false;
+      reported.add(cause?.key);
       return true;
     });
   }

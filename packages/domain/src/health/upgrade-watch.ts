@@ -9,7 +9,8 @@ import { missesMore, silencesValidator } from './worse-than-others.ts';
 export const DEFAULT_WATCH_SECONDS = 3_600;
 
 /** The kinds of trouble that may come from the chain or the network instead of the release. */
-export type Trouble = 'signing' | 'lag' | 'health';
+export const TROUBLES = ['signing', 'lag', 'health'] as const;
+export type Trouble = (typeof TROUBLES)[number];
 
 /** How long trouble must last before it is blamed on the upgrade. */
 const LASTS_MS: Readonly<Record<Trouble, number>> = { signing: 20_000, lag: 60_000, health: 60_000 };
@@ -67,7 +68,7 @@ function bySymptoms(readings: readonly HealthReading[], input: WatchInput): Watc
   const last = readings.at(-1);
   // A node that a person has stopped, or whose agent is silent, says nothing about the release.
   if (!last || now - last.receivedAt > policy.maxReadingAgeMs || !hasMainProcess(last)) return { kind: 'well' };
-  const troubles = (['signing', 'lag', 'health'] as const).filter((trouble) => !input.shared.includes(trouble));
+  const troubles = TROUBLES.filter((trouble) => !input.shared.includes(trouble));
   const verdicts = troubles.flatMap((trouble): WatchVerdict[] => {
     const found = readings.map((one) =>
       one.receivedAt > passedAt && hasMainProcess(one) ? FINDERS[trouble](one, input) : null,
