@@ -18,7 +18,7 @@ const NOT_OURS = {
   ethereum: '--http --http.api --rpc --cache --beacon-liveness-tracking-enabled slashing_protection',
   keymanager: '--keymanager --keymanager-port --keymanager-token-file',
   teku: '--validator-api-enabled --validator-api-keystore-file --validator-api-keystore-password-file',
-  otherClients: '--workers-path --database-path --partial-sync-primary-network',
+  otherClients: '--workers-path --database-path --partial-sync-primary-network --reject-config-defaults',
   services: 'offline_access sync_interval',
 };
 

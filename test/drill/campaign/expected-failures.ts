@@ -47,7 +47,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'systemd,config-change,crashes-later,cancel@check:first',
   },
   {
-    why: 'The check of a sentry does not look at the validator behind it.',
+    why: 'CometBFT stops dialing a sentry that has refused it, so the validator stays cut off after the undo.',
     faults: ['cut-off'],
     where: /refuses-peers/,
     shownBy: 'systemd,rollback,refuses-peers,cancel@check:first,full-disk@before:validator',

@@ -163,3 +163,13 @@ it('a release is not blamed for a validator whose sentries somebody has stopped'
     expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toHaveLength(Number(active));
   }
 });
+
+it('trouble that the watch is following gets no second page', async () => {
+  const node = await aNode();
+  await passedCheck(node);
+  await node.report({ metrics: [], metricsError: 'timed out' });
+  await node.watch();
+  expect(await node.incidents(100)).toEqual([]);
+  await node.watch(700_000);
+  expect(await node.incidents(100)).toMatchObject([{ category: 'node_unhealthy' }]);
+});

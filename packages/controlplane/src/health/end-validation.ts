@@ -25,6 +25,11 @@ function isAboutSigning(reasons: readonly Reason[]): boolean {
   );
 }
 
+/** Such a node is not stuck. */
+function worksWorse(reasons: readonly Reason[]): boolean {
+  return reasons.some(({ code }) => ['misses_more', 'falls_behind', 'validator_cut_off'].includes(code));
+}
+
 function mustPage({ reasons, evidence }: Trouble): boolean {
   return evidence === 'worse' || isAboutSigning(reasons);
 }
@@ -56,7 +61,7 @@ export async function endValidation(
         'failed its health check',
         'A rollback does not remove keys: check them now.',
       );
-    } else if (verdict.kind === 'failed' && showsLife(input) && !isAboutSigning(reasons)) {
+    } else if (verdict.kind === 'failed' && showsLife(input) && !isAboutSigning(reasons) && !worksWorse(reasons)) {
       await openStalled(tx, validation, { reasons }, 'ran the new version but did not pass its health check in time');
     }
     if (verdict.kind === 'healthy' && validation.stalledAt !== null) {

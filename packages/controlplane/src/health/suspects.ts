@@ -13,6 +13,7 @@ export interface Suspect extends ObservedNode {
   readonly isRestarting: boolean;
   readonly isReplaced: boolean;
   readonly downAs: DownAs | null;
+  /** Also while the watch after its upgrade is about to page. */
   readonly hasUpgradePage: boolean;
   /** It waits for approval, or is on its way to another control plane. */
   readonly isGuest: boolean;
@@ -31,7 +32,9 @@ export async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
     and (${mayBeUnwell(now)} or n.signing ? 'keyLoss')`;
   const more = sql`
     n.state = 'maintenance' and not ${IS_STOPPED_IN_CHECK} as "inMaintenance", ${IS_REPLACED} as "isReplaced",
-    ${DOWN_AS} as "downAs", ${HAS_UPGRADE_PAGE} as "hasUpgradePage",
+    ${DOWN_AS} as "downAs",
+    ${HAS_UPGRADE_PAGE} or n.id in (
+      select node_id from health_validations where watch_reason is not null and watch_until is not null) as "hasUpgradePage",
     n.pending_approval or n.moved_out_at is not null as "isGuest",
     n.id in (select rn.node_id from halt_restarts hr join rollout_nodes rn on rn.id = hr.rollout_node_id
               where hr.status in ('restarting', 'checking')) as "isRestarting",

@@ -19,7 +19,7 @@ afterAll(() => api.dispose());
 const sql = (text: string, ...values: unknown[]) => api.database.pool.query(text, values);
 const detail = async (id: string) => (await api.call<RolloutDetail>('GET', `/rollouts/${id}`)).body;
 const signed = (identity: string, status: string) => ({
-  signing: JSON.stringify({ status, signedAs: { identity, count: 1 } }),
+  signing: JSON.stringify({ status, turns: '', signedAs: { identity, count: 1 } }),
 });
 
 /** `a` signs with the key K, and `b` is down. */

@@ -33,9 +33,9 @@ export function advanceChainHeight(before: ChainHeight, height: number, now: num
   return { bestHeight: height, grewAt: Math.max(now, before.grewAt ?? now) };
 }
 
-/** Whether the chain has made no block for longer than its longest normal interval. An unknown height is not a halt. */
+/** Whether no block has been seen for longer than the longest normal interval, even if no node runs to see one. */
 export function isHalted(chain: ChainFacts, now: number): boolean {
-  return chainAdvancing(chain, now).status === 'false';
+  return standsStill({ height: chain.bestHeight, grewAt: chain.heightGrewAt }, chain.maxBlockIntervalMs, now);
 }
 
 /** How old the last block may be on a chain whose profile names no longest pause. */

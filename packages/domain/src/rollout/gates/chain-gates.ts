@@ -1,4 +1,4 @@
-import { isHalted } from '../../health/chain-height.ts';
+import { chainAdvancing } from '../../health/chain-height.ts';
 import { isOverridden, type OverridableRule } from '../../policy/rule-override.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import { renderDuration } from '../../time/duration-text.ts';
@@ -24,7 +24,9 @@ export function chainHaltedReason({ snapshot }: Pick<DecisionContext, 'snapshot'
 export const chainHalted: StartGate = (_candidate, context) => {
   const { rollout, chain } = context.snapshot;
   if (isForced(context) || !STRATEGIES[rollout.strategy].stopsOnHaltedChain) return OPEN;
-  return isHalted(chain, context.now) ? { kind: 'stop', reason: chainHaltedReason(context) } : OPEN;
+  return chainAdvancing(chain, context.now).status === 'false'
+    ? { kind: 'stop', reason: chainHaltedReason(context) }
+    : OPEN;
 };
 
 /** A change of the other rollout's row does not wake this one, so it polls. */
