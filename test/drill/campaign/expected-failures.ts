@@ -22,12 +22,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
   },
   {
-    why: 'A chain counts as halted when none of our nodes runs, and that pauses the release which would repair them.',
-    faults: ['called-halted'],
-    where: /all-stopped/,
-    shownBy: 'systemd,patch,good,all-stopped@before:validator',
-  },
-  {
     why: 'No incident exists for a host without a validator that is offline.',
     faults: ['no-page'],
     where: /partition@\w+:(?!validator)/,
@@ -88,12 +82,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     sometimes: ['no-page', 'cut-off'],
     where: /,lags/,
     shownBy: 'compose,replaced-fork-release,lags,full-disk@check:first,server-restored@swap:standby',
-  },
-  {
-    why: 'A validator that signs some blocks passes its check and is healthy, however many it misses.',
-    faults: ['called-healthy', 'passed-a-bad-release', 'no-page'],
-    where: /misses-blocks/,
-    shownBy: 'systemd,patch,misses-blocks,node-added@check:first',
   },
   {
     why: 'One exit at a fork brings back the old release, which cannot run there.',

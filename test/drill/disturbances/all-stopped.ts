@@ -8,8 +8,8 @@ export const disturbance: Disturbance = {
   circumstances: [],
   async begin(run) {
     const { runtime, ours } = run.fleet;
-    const end = run.declare('stopped');
     await Promise.all(ours.map((host) => host.sh(runtime.stop)));
+    const end = run.declare('stopped');
     await run.wait(75); // longer than any normal pause between two blocks
     return async () => {
       end();
