@@ -84,7 +84,7 @@ export class ForkRollout {
       error_message,
     ]);
     expect(ends).toEqual(Array(4).fill(['succeeded', 1, null]));
-    for (const node of this.#fleet.chain.nodes) {
+    for (const node of this.#fleet.ours) {
       expect(await runningSha256(node, FORKD_ON_HOST.unit), node.host.name).toBe(this.#release.sha256);
     }
     await this.#fleet.untilHealthy(this.#release.release);

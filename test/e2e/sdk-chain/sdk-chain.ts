@@ -30,7 +30,7 @@ export class SdkChain {
 
   static async start(
     lab: HostLab,
-    layout: readonly Pick<SdkPlace, 'name' | 'follower' | 'peers'>[],
+    layout: readonly Pick<SdkPlace, 'name' | 'follower' | 'peers' | 'stake'>[],
     binary: string,
     dir: string,
     parameters: ChainParameters = {},
@@ -51,6 +51,11 @@ export class SdkChain {
 
   heights(): Promise<number[]> {
     return Promise.all(this.nodes.map(({ validator }) => height(validator.rpcUrl)));
+  }
+
+  /** The newest block whose commit is complete. Only the first node has to answer. */
+  async finalHeight(): Promise<number> {
+    return (await height(this.nodes[0]?.validator.rpcUrl ?? '')) - 1;
   }
 
   async untilHeight(wanted: number, withinMs?: number): Promise<void> {
@@ -112,7 +117,12 @@ export class SdkChain {
    */
   async secondsHalted(fork: number): Promise<number> {
     await this.untilHeight(fork + 2);
-    return ((await this.#timeOf(fork + 2)) - (await this.#timeOf(fork + 1))) / 1000;
+    return this.secondsPerBlock(fork + 1, fork + 2);
+  }
+
+  /** The mean interval of these blocks, by their headers. */
+  async secondsPerBlock(first: number, last: number): Promise<number> {
+    return ((await this.#timeOf(last)) - (await this.#timeOf(first))) / 1000 / (last - first);
   }
 
   /** From the first of these nodes writing its plan file to the last of them starting its new process. */

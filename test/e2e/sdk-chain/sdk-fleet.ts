@@ -13,7 +13,7 @@ import { createLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import { until } from '@hoodcloud/testkit/until';
 import { cometbftChain } from '../cometbft-chain-files.ts';
 import type { FleetNode } from '../cometbft-fleet.ts';
-import { ControlPlane } from '../stack/control-plane.ts';
+import { ControlPlane, type ControlPlaneOptions } from '../stack/control-plane.ts';
 import { bundlePrograms } from '../stack/programs.ts';
 import { NODE_TYPE, writeRealChain } from '../stack/real-chain.ts';
 import { sharedStores } from '../stack/stores.ts';
@@ -30,13 +30,18 @@ export interface LaidOutNode {
   readonly type?: string;
   /** The names of its only peers; by default all others. */
   readonly peers?: readonly string[];
+  /** 100,000,000 by default. */
+  readonly stake?: number;
   /** Its agent is given only the RPC port. */
   readonly withoutMetrics?: boolean;
 }
 
+/** Another operator's validator, with enough stake to keep the chain's pace whatever ours do. */
+export const REST_OF_NETWORK: LaidOutNode = { name: 'rest', stake: 20_000_000_000 };
+
 const FOUR_VALIDATORS: readonly LaidOutNode[] = [...'abcd'].map((name) => ({ name, type: NODE_TYPE }));
 
-/** Nodes of the SDK chain, of which four have agents that have joined a control plane. */
+/** Nodes of the SDK chain, of which some have agents that have joined a control plane. */
 export interface SdkFleet {
   readonly chain: SdkChain;
   /** The nodes that have an agent. */
@@ -57,12 +62,14 @@ export interface SdkFleet {
 /**
  * Starts the fleet on release v1. The profile guards the quorum, which no fork may be held up by.
  * @param profileFields added to the chain's profile
+ * @param settings of the control plane; by default, frequent heartbeats keep the tests short
  */
 export async function startSdkFleet(
   prefix: string,
   profileFields: object = {},
   layout = FOUR_VALIDATORS,
   parameters: ChainParameters = {},
+  settings: Pick<ControlPlaneOptions, 'heartbeatSeconds' | 'env'> = { heartbeatSeconds: 2 },
 ): Promise<SdkFleet> {
   const undo: (() => unknown)[] = [];
   const dispose = async () => {
@@ -76,9 +83,10 @@ export async function startSdkFleet(
     undo.push(() => lab.clean());
     const chain = await SdkChain.start(
       lab,
-      layout.map(({ name, type = NODE_TYPE, peers }) => ({
+      layout.map(({ name, type = NODE_TYPE, peers, stake }) => ({
         name: `${prefix}-${name}`,
         follower: type !== NODE_TYPE,
+        ...(stake && { stake }),
         ...(peers && { peers: peers.map((peer) => `${prefix}-${peer}`) }),
       })),
       v1.path,
@@ -91,7 +99,7 @@ export async function startSdkFleet(
     undo.push(() => programs.dispose());
     const stores = await sharedStores();
     undo.push(() => stores.dispose());
-    const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, heartbeatSeconds: 2 });
+    const plane = await ControlPlane.start({ programs, ...stores, bind: lab.controlAddress, ...settings });
     undo.push(() => plane.dispose());
     await writeProfile(plane.configDir, v1, profileFields, layout);
     const ours = chain.nodes.flatMap((node, index) => {
