@@ -295,6 +295,15 @@ goals:
     missed: |
       Ten nodes cost more than the goal without any signing. A profile shows no single cause: a new connection for each
       probe, each unit's properties over D-Bus and garbage collection, all without the optimizing compilers.
+  - what: Paging for a Cosmos SDK validator with default settings
+    bench: paging
+    goal: ≤ 60 s each, and no incident for a restart
+    figures:
+      death_to_page: from the death of its host to the page, at worst
+      recovery_to_close: from its first signature to the end of the incident, at worst
+      incidents_per_death: incidents for one death
+      incidents_by_agent_restart: for a restart of the agent
+      incidents_by_server_restart: for a restart of the control plane
   - what: Evaluating and storing the heartbeats of 10,000 nodes, Postgres included
     bench: signing-fleet
     figures:
