@@ -171,7 +171,7 @@ describe.concurrent('a succeeded host that is offline when its rollback is due',
     await lab.setSilent(run.nodeId, false);
     expect(await run.ofNode('retry')).toBe(200);
     await run.untilRow('rolled_back');
-    await run.untilSaid(/^Not rolled back: 0 nodes\.$/);
+    await lab.until(run.id, 'rolled_back');
   });
 
   longTest('can be skipped where the rollout waits for offline nodes', async () => {

@@ -21,6 +21,7 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
     whenOver: 'The problem is no longer reported.',
     namesRollout: true,
   });
+  const unobservedAt = new Map<string, number>();
   return {
     // The name is a lease that earlier releases take too, and a label of metrics.
     name: 'validator-incidents',
@@ -29,7 +30,7 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
       const suspects = await loadSuspects(db, now);
       const members = suspects.filter(({ isGuest }) => !isGuest);
       const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
-      const halts = await haltFindings(db, evaluators, suspects, now, recovering);
+      const halts = await haltFindings(db, evaluators, suspects, now, { isRecovering: recovering, unobservedAt });
       const silent = members.filter(({ conditions }) => conditions.Connected.status !== 'true');
       const around: Surroundings = {
         isRecovering: recovering,

@@ -27,13 +27,16 @@ interface ChainRow {
   readonly isUnobserved: boolean;
 }
 
-/** The chains that are not advancing. Without a node that runs, that is unknown, and the nodes have the incidents. */
+/**
+ * The chains that are not advancing. Without a node that runs, that is unknown, and the nodes have the incidents.
+ * @param unobservedAt by chain: the height at which nobody could see it. It is updated, and kept between calls
+ */
 export async function haltFindings(
   db: Db,
   evaluators: ChainEvaluators,
   suspects: readonly Suspect[],
   now: Date,
-  isRecovering: boolean,
+  { isRecovering, unobservedAt }: { readonly isRecovering: boolean; readonly unobservedAt: Map<string, number> },
 ): Promise<Finding[]> {
   const { rows } = await sql<ChainRow>`
     select h.chain_profile_id as chain, h.best_height as height, h.grew_at as "grewAt",
@@ -47,6 +50,8 @@ export async function haltFindings(
   );
   const findings: Finding[] = [];
   for (const { chain, height, grewAt, isPlanned, ...row } of rows) {
+    const isExcused = row.isUnobserved || isRecovering;
+    if (isExcused) unobservedAt.set(chain, height);
     const longest = maxBlockIntervalMs(await evaluators.of(chain));
     const facts = {
       chainProfileId: chain,
@@ -61,6 +66,8 @@ export async function haltFindings(
       validators.length === 0
         ? ''
         : ` If it goes on, blocks are being missed by ${someNames(validators.map(({ name }) => name))}.`;
+    // A node that has just returned needs time to find peers.
+    const usualMs = HALTED_MS + (unobservedAt.get(chain) === height ? (longest ?? 0) : 0);
     findings.push({
       category: 'chain_halted',
       severity: 'critical',
@@ -68,8 +75,8 @@ export async function haltFindings(
       dedupeKey: `chain_halted:${chain}`,
       summary: `${chain}: ${messageOf(why)} Either the chain has halted or your nodes are cut off from it, so compare with a block explorer.${risk}`,
       reason: why,
-      lastsMs: isPlanned ? HALTED_FOR_FORK_MS : HALTED_MS,
-      isExcused: row.isUnobserved || isRecovering,
+      lastsMs: isPlanned ? HALTED_FOR_FORK_MS : usualMs,
+      isExcused,
       isAccepted: resolvedAfter(grewAt),
     });
   }

@@ -5,8 +5,10 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 import { wants } from '../notifications/channel-filter.ts';
-import { HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
+import { chainHealth, HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
 import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
+import { ChainEvaluators } from './chain-evaluators.ts';
+import { conditionIncidents } from './condition-incidents.ts';
 
 let fixture: HealthFixture;
 let chain: string;
@@ -121,6 +123,19 @@ it('a halted chain is one page, whatever its nodes are, until it has a new block
   expect(await pages(nodes[0], 600)).toMatchObject([{ category: 'chain_halted', severity: 'critical' }]);
   for (const [index, node] of nodes.entries()) await node.report({ ...reports[index], ...at(6) });
   expect(await pages(nodes[0], 0)).toEqual([]);
+});
+
+it('a node that was down gets the longest pause of its chain to see a block, before that counts as halted', async () => {
+  const node = await aNode();
+  const { services } = fixture;
+  const loop = conditionIncidents(services, new ChainEvaluators(async () => chainHealth(), services.log));
+  const start = Date.now() - 60_000;
+  const openedAt = (seconds) => loop.run(new Date(start + seconds * 1000));
+  await setChain({ grew_at: fixture.zero });
+  await node.report(STOPPED);
+  await openedAt(0);
+  await node.report({});
+  expect([await openedAt(5), await openedAt(30), await openedAt(45)]).toEqual([0, 0, 1]);
 });
 
 it('the halt for a planned fork pages only if it lasts', async () => {
