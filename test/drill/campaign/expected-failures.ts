@@ -16,18 +16,6 @@ export function excuses(expected: readonly ExpectedFailure[], scenario: string, 
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
-    why: 'No incident exists for a halted chain.',
-    faults: ['no-page'],
-    where: /coordinated-restart|chain-halt/,
-    shownBy: 'compose,coordinated-restart,good,agent-killed@swap:first',
-  },
-  {
-    why: 'No incident exists for a host without a validator that is offline.',
-    faults: ['no-page'],
-    where: /partition@\w+:(?!validator)/,
-    shownBy: 'systemd,group,crashes-once,partition@swap:first,node-added@swap:first',
-  },
-  {
     why: 'A validator whose host is offline pages only after 150 seconds.',
     faults: ['no-page'],
     where: /partition@\w+:validator/,
