@@ -304,9 +304,6 @@ goals:
       incidents_per_death: incidents for one death
       incidents_by_agent_restart: for a restart of the agent
       incidents_by_server_restart: for a restart of the control plane
-    missed: |
-      In one round of three, the only node of the chain also got a chain_halted incident, although the chain went on.
-      The time for which no node could see the chain must not count as a halt.
   - what: Evaluating and storing the heartbeats of 10,000 nodes, Postgres included
     bench: signing-fleet
     figures:
