@@ -1,19 +1,21 @@
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
 /** The metrics pages of tiny nodes, with heights that a test can move forward instead of waiting for the blocks. */
 export class HeightExporter {
+  readonly #genesisMs = Date.now();
   readonly #skipped = new Map<string, number>();
   readonly #halted = new Map<string, number>();
   readonly #server = createServer((request, response) => {
     const dataDir = decodeURIComponent((request.url ?? '').slice(1));
-    readFile(join(dataDir, 'height'), 'utf8').then(
-      (height) =>
+    // The height goes by the time of a node's last block, so that all nodes follow one chain whenever they started.
+    stat(join(dataDir, 'height')).then(
+      ({ mtimeMs }) =>
         response.end(
-          `tiny_height ${this.#halted.get(dataDir) ?? Number(height) + (this.#skipped.get(dataDir) ?? 0)}\n`,
+          `tiny_height ${this.#halted.get(dataDir) ?? Math.ceil((mtimeMs - this.#genesisMs) / 1000) + (this.#skipped.get(dataDir) ?? 0)}\n`,
         ),
       (error: Error) => response.writeHead(503).end(error.message),
     );

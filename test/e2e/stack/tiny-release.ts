@@ -28,7 +28,7 @@ export function releaseOf(version: string, content: Buffer): TinyRelease {
  * A node of an imaginary chain. Its arguments are its data folder and its config. It makes a block a second (`height`),
  * notes each of its starts and stops with the version that ran (`starts`, `stops`: the host's own journal), refuses a
  * config with the word `refused`, and, while a file `slow` lies there, stops only when a file `may-stop` does. A
- * file `jump` sets its height.
+ * file `jump` sets its height. Like a real node, it catches up on the time for which it was down or slow.
  */
 export const TINY_NODE_SCRIPT = `
 data=$1
@@ -53,14 +53,17 @@ stop() {
 }
 trap stop TERM
 height=$(cat "$data/height" 2>/dev/null || echo 0)
+last=$(cat "$data/.clock" 2>/dev/null || echo)
 blocks=0
 while :; do
+  IFS=. read -r now _ < /proc/uptime
+  [ -n "$last" ] && [ "$last" -lt "$now" ] || last=$((now - 1))
   case "$release" in
     *loops) [ $blocks -lt 3 ] || { echo "panic: $release lost its peers"; exit 5; } ;;
   esac
   case "$release" in
     *stalls) ;;
-    *) blocks=$((blocks + 1)); height=$((height + 1)) ;;
+    *) blocks=$((blocks + 1)); height=$((height + now - last)); last=$now; echo "$last" > "$data/.clock" ;;
   esac
   if [ -s "$data/jump" ]; then height=$(cat "$data/jump"); rm "$data/jump"; fi
   echo "$height" > "$data/.height" && mv "$data/.height" "$data/height"

@@ -22,6 +22,10 @@ describe('a node that calls itself synced', () => {
     expect(behindBy(secondsAt).verdict).toMatchObject({ kind: 'healthy', catchingUp });
   });
 
+  test('is not kept in its check for a small lag that does not grow', () => {
+    expect(behindBy(() => 10).at).toBe(61);
+  });
+
   test('is not failed for a lag that it had before, nor undone at a fork', () => {
     expect(outcome(behindBy((at) => at / 2, 1, { before: { reading: { lagging: true } } }))).toBe('healthy');
     expect(behindBy((at) => at / 2, 1, { policy: { kind: 'fork' } }).stalledAt).not.toBeNull();

@@ -58,6 +58,8 @@ export function fallsBehind(
   if (lag <= NOTABLE_LAG.blocks || lag * intervalMs < NOTABLE_LAG.ms || !isPlausible) return null;
   const lostMs = (ms: number): number => (lag - (lagAgo(ms) ?? lag)) * intervalMs;
   const isFar = isLagging(lag, intervalMs);
+  const keepsPace = lagAgo(STALL_TOLERANCE_MS) !== null && lostMs(STALL_TOLERANCE_MS) < NOTABLE_LAG.ms / 2;
+  if (keepsPace && !isFar) return null;
   const isWidening = lostMs(PACE_MS) >= MAX_LAG_MS / 2 && lostMs(STALL_TOLERANCE_MS) >= MAX_LAG_MS / 4;
   return {
     reason: reason('falls_behind', { lag }),
