@@ -204,8 +204,8 @@ export const MUTANTS = [
     name: 'halted-chain-ignored',
     guarantee: 'No further node is stopped while the chain is halted.',
     file: `${DOMAIN}/rollout/gates/chain-gates.ts`,
-    find: 'isHalted(chain, context.now) ?',
-    replace: 'false ?',
+    find: "chainAdvancing(chain, context.now).status === 'false'",
+    replace: 'false',
     test: `${DOMAIN}/rollout/gates/start-gates.test.ts`,
   },
   {
