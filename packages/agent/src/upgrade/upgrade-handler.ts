@@ -3,7 +3,9 @@ import { create, fromJson, toJson } from '@bufbuild/protobuf';
 import {
   type Command,
   type CommandResult,
+  CommandResultSchema,
   Operation,
+  Outcome,
   type Preflight,
   type PreflightResult,
   type UpgradePayload,
@@ -12,6 +14,7 @@ import {
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { AttemptOperations } from './attempt/attempt-operations.ts';
 import type { RunEnvironment } from './attempt/attempt-run.ts';
+import { type Restart, restartNode } from './attempt/restart.ts';
 import type { Component } from './executor/action.ts';
 import type { ExecutionProgress } from './executor/executor.ts';
 import { Preflights } from './preflight/preflights.ts';
@@ -272,6 +275,7 @@ export class UpgradeHandler {
       const request = readCommand(command);
       const component = this.#componentFor(request);
       const sent = upgrade ?? create(UpgradePayloadSchema);
+      if (sent.restartPid !== 0) return await this.inTurn(component, () => this.#restart(command, sent, deadlineAtMs));
       this.#remember(component.binaryName, request);
       const perform = async (armed: ArmedBeside | undefined): Promise<CommandResult> => {
         const staging = request.operation === 'UPGRADE' && armed === undefined ? this.#staging : null;
@@ -288,6 +292,19 @@ export class UpgradeHandler {
       this.#environment.log.warn({ err: error, command: commandId }, 'a command was refused');
       return refusal(named, describeError(error));
     }
+  }
+
+  async #restart(command: Command, sent: UpgradePayload, deadlineAtMs: number): Promise<CommandResult> {
+    if (this.#environment.now() >= deadlineAtMs) throw new AgentError('expired', 'it is too late for this restart');
+    const order: Restart = {
+      component: this.component(sent.binaryName),
+      payload: toJson(UpgradePayloadSchema, sent),
+      request: readPayload(sent),
+      onProgress: (progress) => this.#reports.onProgress(command.commandId, sent.attemptId, progress),
+    };
+    const { failure } = (await restartNode(this.#environment, order, 'reconnect')).progress;
+    if (failure !== null) return refusal(addressOf(command), failure);
+    return create(CommandResultSchema, { ...addressOf(command), outcome: Outcome.COMPLETED });
   }
 
   async #stage(command: Command, deadlineAtMs: number): Promise<CommandResult> {

@@ -43,6 +43,7 @@ export const EVENT_SUBJECTS = {
   node_moved_out: 'events.node.{nodeID}.moved_out',
   node_removed: 'events.node.{nodeID}.removed',
   node_version_named: 'events.node.{nodeID}.version_named',
+  node_restart_requested: 'events.node.{nodeID}.restart_requested',
   node_quarantined: 'events.node.{nodeID}.quarantined',
   node_held: 'events.node.{nodeID}.held',
   node_pinned: 'events.node.{nodeID}.pinned',

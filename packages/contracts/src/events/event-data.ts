@@ -199,6 +199,9 @@ export const EVENT_DATA = {
     released: z.array(z.enum(['hold', 'pin'])).describe('What was removed from the node.'),
     reason: why,
   }),
+  node_restart_requested: z.object({
+    sentry: z.string().describe('The sentry whose upgrade had cut this validator off.'),
+  }),
   config_drift_overwritten: z.object({
     path: z.string().describe('Absolute path of the config file on the host.'),
     places: z.string().describe('The edited lines, such as `3-4, 10`. Empty if unknown.'),

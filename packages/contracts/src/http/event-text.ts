@@ -12,6 +12,7 @@ const KIND_TEXTS: Partial<Record<EventView['kind'], string>> = {
   node_version_named: 'running version identified',
   node_upgrade_picked_up: 'added to the rollout',
   node_agent_upgrade: 'agent upgrade',
+  node_restart_requested: 'restart requested, so that it dials its sentries again',
   config_drift_overwritten: 'local config changes overwritten',
 };
 

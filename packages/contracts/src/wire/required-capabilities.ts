@@ -38,6 +38,7 @@ const NEEDED_IF: Readonly<
       ? checkpoint?.mode === 'required' || checkpoint?.damageStatedBy === 'manifest'
       : restoreData === DataRestore.REQUIRED,
   rollback_hooks: ({ hooks }) => hooks.some(({ inRollback }) => inRollback),
+  restart: ({ restartPid }) => restartPid !== 0,
   prefetch: ({ prefetch }) => prefetch,
   // A rollback looks in the host's backups first, which any agent can do.
   uploads: ({ artifact, undoesAttemptId }) =>

@@ -1,10 +1,9 @@
 import { create } from '@bufbuild/protobuf';
 import { ArtifactKind, Operation, ReleaseLayout, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { encodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import { AGENT_BINARY_NAME, type ShippedAgent, shippedAgentUrl } from '@hoodcloud/domain/release/agent-binary';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
-import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
+import { insertUnawaited } from './command-store.ts';
 
 /** Within this time the new agent must connect, or the host puts the old one back. */
 const START_MS = 90_000;
@@ -16,7 +15,7 @@ interface AgentAttempt {
 }
 
 /**
- * Queues a command for the agent itself. No rollout or workflow waits for it, and it holds no secret to encrypt.
+ * Queues a command for the agent itself.
  * @returns its ID
  */
 export async function commandAgent(tx: Db, attempt: AgentAttempt, operation: AgentOperation): Promise<string> {
@@ -37,21 +36,7 @@ export async function commandAgent(tx: Db, attempt: AgentAttempt, operation: Age
     },
     budgets: { startMs: START_MS },
   });
-  const { id } = await tx
-    .insertInto('agent_commands')
-    .values({
-      node_id,
-      attempt_id,
-      operation,
-      payload: encodeUpgradePayload(payload),
-      workflow_id: '',
-      heartbeat_timeout_ms: null,
-      result_taken_at: sql<Date>`now()`,
-      deadline_at: sql<Date>`now() + interval '10 minutes'`,
-    })
-    .returning('id')
-    .executeTakeFirstOrThrow();
-  return id;
+  return insertUnawaited(tx, node_id, operation, payload, 600_000);
 }
 
 /** Removes the finished commands of earlier agent upgrades. */

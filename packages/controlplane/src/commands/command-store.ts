@@ -1,3 +1,5 @@
+import type { UpgradePayload } from '@hoodcloud/contracts/wire/agent-v1';
+import { encodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
 import type { AgentOperation, CommandStatus, StagingOperation } from '@hoodcloud/domain/state/agent-operation';
 import { type RawBuilder, type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -139,6 +141,34 @@ export async function insertCommands(
            as c(node_id, rollout_node_id, attempt_id, payload, workflow_id, is_waited_for)
     returning id, node_id, created_at, deadline_at, heartbeat_timeout_ms`.execute(tx);
   return rows;
+}
+
+/**
+ * Queues a command that no rollout or workflow waits for. It must hold no secret, because it is not encrypted.
+ * @returns its ID
+ */
+export async function insertUnawaited(
+  tx: Db,
+  nodeId: string,
+  operation: AgentOperation,
+  payload: UpgradePayload,
+  budgetMs: number,
+): Promise<string> {
+  const { id } = await tx
+    .insertInto('agent_commands')
+    .values({
+      node_id: nodeId,
+      attempt_id: payload.attemptId,
+      operation,
+      payload: encodeUpgradePayload(payload),
+      workflow_id: '',
+      heartbeat_timeout_ms: null,
+      result_taken_at: sql<Date>`now()`,
+      deadline_at: sql<Date>`now() + make_interval(secs => ${budgetMs / 1000})`,
+    })
+    .returning('id')
+    .executeTakeFirstOrThrow();
+  return id;
 }
 
 /** Records that the results of these commands have been read. */

@@ -1,7 +1,7 @@
 import { isUnaccountedFor } from '@hoodcloud/domain/guards/start-ban';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
-import { GETS_NO_BLOCKS, hasLostKeys } from '@hoodcloud/domain/signing/signing-status';
+import { hasLostKeys, isCutOff } from '@hoodcloud/domain/signing/signing-status';
 import { turnCount } from '@hoodcloud/domain/signing/turns';
 import type { Db } from '../db/database.ts';
 import { type Finding, type LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
@@ -141,10 +141,6 @@ function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): 
     // A warning of a second signer must not get lost in the page of another node.
     ...(!(rivals.holder ?? rivals.silent) && { cause: { key: host, since: new Date(validator.lastHeartbeatAt ?? 0) } }),
   };
-}
-
-function isCutOff({ cause }: Signing): boolean {
-  return cause?.startsWith(GETS_NO_BLOCKS) ?? false;
 }
 
 function timingOf(validator: Validator, { haltedChains }: Surroundings): Pick<Finding, 'lastsMs' | 'isExcused'> {

@@ -13,6 +13,8 @@ export const PURPOSE_TEXTS: Readonly<Record<Purpose, string>> = {
   halt_height_due: 'The same restart when the height is near, so that waiting would cost more than it saves.',
   undo: 'The agent restores the previous release after a failed attempt.',
   by_hand: 'You ran `stop-node`, `start-node` or `move-out` on the host.',
+  reconnect:
+    'A validator that a sentry release has cut off is restarted once that sentry is back. It signs nothing, so waiting protects nothing.',
 };
 
 /** What each guard requires. */

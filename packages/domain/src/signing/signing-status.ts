@@ -1,8 +1,12 @@
 import type { Signing, SigningFacts, SigningStatus } from './signing.ts';
 import { isSigned, MARKS, MISS_LIMIT, missedInARow, missesMost, readTurns, TURNS_KEPT, turnCount } from './turns.ts';
 
-/** How the cause begins if a validator is cut off from its chain. */
-export const GETS_NO_BLOCKS = 'it gets no new blocks';
+const GETS_NO_BLOCKS = 'it gets no new blocks';
+
+/** Whether a validator runs while its chain goes on without it. */
+export function isCutOff(signing: Pick<Signing, 'cause'> | null): boolean {
+  return signing?.cause?.startsWith(GETS_NO_BLOCKS) ?? false;
+}
 
 /** What the rest of the heartbeat says about the validator's node. */
 export interface SignerNode {

@@ -13,7 +13,7 @@ import { reloadDaemon, writeConfigs } from '../actions/write-configs.ts';
 import { preUpgradeSteps, underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
 import { copiesCheckpoints, keepingPlans } from '../cosmovisor/cosmovisor-fork.ts';
 import type { UpgradeAction } from '../executor/action.ts';
-import type { KeyChange } from '../record/attempt-record.ts';
+import type { RestartCause } from '../record/attempt-record.ts';
 import type { AttemptStore } from '../record/attempt-store.ts';
 import { inRollback } from './rollback-hooks.ts';
 import { reserving } from './rollback-reserve.ts';
@@ -86,18 +86,18 @@ export async function stepsOf(
 }
 
 /** The release stays. The key is written before the stop, so that a file that cannot be written costs no restart. */
-function restartSteps(attempt: Attempt, change: KeyChange): AttemptSteps {
-  const write = writeKey(attempt.record, change);
+function restartSteps(attempt: Attempt, cause: RestartCause): AttemptSteps {
+  const write = cause === 'reconnect' ? [] : [writeKey(attempt.record, cause)];
   const upgrade = needsRestart(attempt.record.before)
     ? [
         ...hooksAt(attempt, 'before_stop'),
         ...momentSteps(attempt),
         ...hooksAt(attempt, 'duty'),
-        write,
+        ...write,
         stopNode,
         startNode,
       ]
-    : [write];
+    : write;
   return { upgrade, preparation: [], confirmation: [], changes: upgrade };
 }
 

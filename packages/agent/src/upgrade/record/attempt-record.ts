@@ -33,11 +33,14 @@ export interface AttemptRecord {
   /** Of an upgrade for a plan on a node under Cosmovisor. */
   readonly cosmovisor?: CosmovisorFork;
   /**
-   * All that a restart for a halt height changes. Its record is removed when it ends, so that it neither supersedes an
+   * Set if the attempt only restarts the node. Its record is removed when it ends, so that it neither supersedes an
    * upgrade nor is rolled back in its place.
    */
-  readonly restart?: KeyChange;
+  readonly restart?: RestartCause;
 }
+
+/** The change that sets or clears a halt height, or none at all for a validator that is to dial its peers again. */
+export type RestartCause = KeyChange | 'reconnect';
 
 export interface KeyChange {
   readonly path: string;

@@ -117,10 +117,8 @@ export function readCommand(command: Command): UpgradeRequest {
 /** The UPGRADE stored in an attempt's record, which was validated when it arrived. */
 export function recordedRequest({ payload, restart }: AttemptRecord): UpgradeRequest {
   const message = fromJson(UpgradePayloadSchema, payload);
-  return {
-    ...readPayload(message),
-    ...(restart && { purpose: message.haltHeightDue ? 'halt_height_due' : 'halt_height' }),
-  };
+  const forHalt = message.haltHeightDue ? 'halt_height_due' : 'halt_height';
+  return { ...readPayload(message), ...(restart && { purpose: restart === 'reconnect' ? restart : forHalt }) };
 }
 
 /** @throws AgentError `invalid_payload` that names the field */

@@ -1,10 +1,9 @@
-import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import { create, fromJson, type JsonValue, toJson } from '@bufbuild/protobuf';
-import { ArtifactKind, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { fromJson, type JsonValue } from '@bufbuild/protobuf';
+import { UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { isPermanentError } from '@hoodcloud/domain/attempt/failure-class';
 import { type KeyPath, keyText } from '@hoodcloud/domain/config/config-key';
-import { hookPointOf, isDrainHook } from '@hoodcloud/domain/state/vendor-hook';
+import { hookPointOf } from '@hoodcloud/domain/state/vendor-hook';
 import type { ConfigValue, FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import { AgentError } from '../../errors/agent-error.ts';
 import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
@@ -13,23 +12,13 @@ import { ageMs } from '../../host/process-table.ts';
 import { readJsonIfIntact, writeJson } from '../../host/record-file.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { readDocument, requireHaltKey } from '../actions/edited-configs.ts';
-import { checkRunsInstalled } from '../actions/replaced-binary.ts';
-import { needsRestart, reachedStop } from '../actions/restart-actions.ts';
-import { AttemptOperations } from '../attempt/attempt-operations.ts';
+import { reachedStop } from '../actions/restart-actions.ts';
 import type { RunEnvironment } from '../attempt/attempt-run.ts';
-import { beginAttempt } from '../attempt/begin-attempt.ts';
+import { asRestart, type Restart, restartNode } from '../attempt/restart.ts';
 import type { Component } from '../executor/action.ts';
-import type { ExecutionProgress } from '../executor/executor.ts';
 import { mayHaveHalted } from '../fork/halt-notice.ts';
-import { type AttemptRecord, type KeyChange, payloadOf } from '../record/attempt-record.ts';
+import type { AttemptRecord, KeyChange } from '../record/attempt-record.ts';
 import { readConfigEdit } from '../record/read-config-edits.ts';
-import { type AttemptCommand, recordedCommand, recordedRequest } from '../record/upgrade-request.ts';
-
-interface Command extends Pick<AttemptCommand, 'component' | 'payload' | 'request'> {
-  /** Ends the waits for load balancers. */
-  readonly due?: AbortSignal;
-  readonly onProgress: (progress: ExecutionProgress) => void;
-}
 
 /** The halt height that the agent last set for a component. It outlives the staged upgrade, which a renewal replaces. */
 interface HaltRecord {
@@ -55,7 +44,7 @@ interface HaltSetting {
  * again does not restart it. Disarming keeps the height: if the fork happens, the old binary must not run past it.
  * @throws AgentError `config_edit_refused`, or the reason why the restart failed; the earlier value is back then
  */
-export async function setHaltHeight(environment: RunEnvironment, command: Command): Promise<void> {
+export async function setHaltHeight(environment: RunEnvironment, command: Restart): Promise<void> {
   const { component, payload, request } = command;
   const setting = settingOf(payload);
   if (setting === null || fromJson(UpgradePayloadSchema, payload).activation === undefined) return;
@@ -86,7 +75,7 @@ export async function setHaltHeight(environment: RunEnvironment, command: Comman
  * Clears the halt height that was set for this attempt, and restarts the node. A node that has already halted keeps it,
  * because its old binary would apply the blocks of the fork.
  */
-export async function clearHaltHeight(environment: RunEnvironment, command: Command): Promise<void> {
+export async function clearHaltHeight(environment: RunEnvironment, command: Restart): Promise<void> {
   const { component, payload, request } = command;
   const [setting, record] = [settingOf(payload), await readRecord(component)];
   if (setting === null || record?.attemptId !== request.attemptId) return;
@@ -118,63 +107,19 @@ export async function adoptOpenRestart({ store, log }: RunEnvironment, component
 
 async function restart(
   environment: RunEnvironment,
-  command: Command,
+  command: Restart,
   goal: 'set' | 'cleared',
   change: KeyChange,
 ): Promise<void> {
-  const { component, payload, request, due, onProgress } = command;
-  const record = asRestart(await beginAttempt({ component, payload, request }, environment), change);
-  const { before } = record;
-  // What somebody has installed by hand may be the fork's binary, which must not start before the height.
-  if (needsRestart(before))
-    await checkRunsInstalled({ ...recordedRequest(record), runtime: component.runtime, before });
-  const operations = new AttemptOperations(environment, (_command, _attempt, progress) => onProgress(progress));
-  const armed = due && { checksum: request.artifact.checksum, due };
-  await operations.resume(record, { ...recordedCommand(record, 'UPGRADE', component), armed });
+  const record = await restartNode(environment, command, change);
   // Near the height, the control plane may restart the next node as soon as this one has answered.
-  await environment.rotation?.returned({ signal: due, report: () => undefined });
+  await environment.rotation?.returned({ signal: command.due, report: () => undefined });
   const { failure } = record.progress;
   if (failure === null) return;
   const untouched = hookPointOf(failure.action ?? '') === 'duty' ? 'still_on_duty' : 'hook_failed';
   // After a stop the failure is permanent, or the node would be restarted again every minute.
   const code = reachedStop(record) || isPermanentError(failure.code) ? 'config_edit_refused' : untouched;
   throw new AgentError(code, `the halt height could not be ${goal}: ${failure.message}`);
-}
-
-/** Makes an open attempt of one that was begun with the fork's request. Nothing of the fork's release remains in it. */
-function asRestart(begun: AttemptRecord, change: KeyChange): AttemptRecord {
-  const { binaryName, before, progress } = begun;
-  const { installedChecksum } = before;
-  const fork = payloadOf(begun);
-  const { hooks } = recordedRequest(begun);
-  const kept = needsRestart(before) ? hooks.filter((hook) => hook.at === 'duty' || isDrainHook(hook, hooks)) : [];
-  const { operation, sourceVersion, budgets, healthProbes, haltHeightDue, artifact } = fork;
-  const attemptId = `restart.${binaryName}`;
-  const payload = create(UpgradePayloadSchema, {
-    attemptId,
-    operation,
-    binaryName,
-    sourceVersion,
-    targetVersion: sourceVersion,
-    artifact: {
-      kind: artifact?.kind === ArtifactKind.IMAGE ? ArtifactKind.IMAGE : ArtifactKind.FILE,
-      checksum: installedChecksum ?? artifact?.checksum ?? '',
-    },
-    hooks: fork.hooks.filter(({ name }) => kept.some((hook) => hook.name === name)),
-    haltHeightDue,
-    ...(budgets && { budgets }),
-    ...(healthProbes && { healthProbes }),
-  });
-  // It never expires, because an undo would restart the node as well.
-  const open = { commandId: randomUUID(), deadlineAtMs: Date.UTC(9999, 0), result: null, acknowledged: false };
-  return {
-    ...begun,
-    attemptId,
-    payload: toJson(UpgradePayloadSchema, payload),
-    progress: { ...progress, installedChecksum },
-    operations: { UPGRADE: open },
-    restart: change,
-  };
 }
 
 function isOwnValue(value: ConfigValue | undefined, { height, replaces }: HaltRecord): boolean {

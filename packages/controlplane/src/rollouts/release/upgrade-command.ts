@@ -4,6 +4,7 @@ import type { Preset } from '@hoodcloud/contracts/presets/clients/preset';
 import { PRESET_NAMES, presetNamed } from '@hoodcloud/contracts/presets/presets';
 import {
   type Activation,
+  type Budgets,
   BudgetsSchema,
   DataRestore,
   DriftPolicy,
@@ -169,7 +170,7 @@ export interface CommandSettings {
 }
 
 /** The chain's files, as far as commands need them. */
-interface SettingsSource {
+export interface SettingsSource {
   runtime(chainProfileId: string): Promise<ChainRuntime | null>;
   stableMs(chainProfileId: string): Promise<number | null>;
   preset?(chainProfileId: string, binaryName: string): Promise<Preset | null>;
@@ -344,7 +345,7 @@ function wireSignatures(
 }
 
 /** 0 means the action's default. */
-function wireBudgets(runtime: UpgradeSteps | null, stableMs: number | null) {
+export function wireBudgets(runtime: UpgradeSteps | null, stableMs: number | null): Budgets {
   const budgets = budgetsOf(runtime);
   return create(BudgetsSchema, {
     backupMs: budgets.backup_state ?? 0,

@@ -2115,6 +2115,13 @@ export declare type UpgradePayload = Message<"hoodcloud.agent.v1.UpgradePayload"
    * @generated from field: hoodcloud.agent.v1.IfDown if_down = 40;
    */
   ifDown: IfDown;
+
+  /**
+   * For an UPGRADE: install nothing, and restart the node if this is still its main process.
+   *
+   * @generated from field: uint32 restart_pid = 41;
+   */
+  restartPid: number;
 };
 
 /**

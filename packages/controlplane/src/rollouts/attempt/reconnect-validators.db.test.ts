@@ -1,0 +1,68 @@
+import { randomUUID } from 'node:crypto';
+import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-codec';
+import { sql } from 'kysely';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { HealthFixture } from '../../testing/health/health-fixture.ts';
+import { reportingNode, signs } from '../../testing/health/reporting-node.ts';
+import { reconnectValidators } from './reconnect-validators.ts';
+
+let fixture: HealthFixture;
+beforeAll(async () => {
+  fixture = await HealthFixture.create();
+});
+afterAll(() => fixture.dispose());
+
+const ago = (seconds) => new Date(Date.now() - seconds * 1000);
+const chains = { runtime: async () => ({ budgets: { stop_seconds: 300 } }), stableMs: async () => null };
+
+async function restartsAfter(change) {
+  const { db } = fixture;
+  const chain = randomUUID();
+  const [sentry, validator] = [await reportingNode(fixture, { chain }), await reportingNode(fixture, { chain })];
+  await sentry.set({ node_type: 'sentry' });
+  await sentry.report({});
+  await validator.report(signs('SS'));
+  const signing = sql`signing || '{"status": "not_signing", "cause": "it gets no new blocks, and its chain is 20 ahead"}'`;
+  await validator.set({ signing, signed_at: ago(90) });
+  const { id, rollout_node_id } = await fixture.validationRow(await fixture.validation(sentry.nodeId));
+  const check = (values) => db.updateTable('health_validations').set(values).where('id', '=', id).execute();
+  const row = (values) => db.updateTable('rollout_nodes').set(values).where('id', '=', rollout_node_id).execute();
+  await check({ status: 'failed', since: ago(80), ended_at: ago(40), reasons: '[{"code": "validator_cut_off"}]' });
+  await row({ status: 'failed', upgrade_phase: 'ROLLED_BACK', ended_at: ago(20) });
+  await change({ sentry, validator, check, row, db });
+  for (const _ of [1, 2]) await reconnectValidators(db, chains).run(new Date());
+  const sent = await db
+    .selectFrom('agent_commands')
+    .select('payload')
+    .where('node_id', '=', validator.nodeId)
+    .execute();
+  return sent.map(({ payload }) => decodeUpgradePayload(payload));
+}
+
+it('restarts a validator once if it stays cut off after its sentry was undone', async () => {
+  expect(await restartsAfter(() => undefined)).toMatchObject([
+    { restartPid: 7, requiredCapabilities: ['restart'], budgets: { stopMs: 300_000 } },
+  ]);
+});
+
+it.each(
+  Object.entries({
+    'it signs again': ({ validator }) => validator.report(signs('SSSSSS')),
+    'it was stopped': ({ validator }) => validator.report({ ...signs('SS'), active: false, mainPid: 0 }),
+    'it was silent before the upgrade': ({ validator }) => validator.set({ signed_at: ago(400) }),
+    'it has been silent for long': ({ validator, check }) =>
+      Promise.all([validator.set({ signed_at: ago(700) }), check({ since: ago(690) })]),
+    'it is being upgraded': ({ validator }) => validator.set({ state: 'maintenance', maintenance_owner: randomUUID() }),
+    'it is held': ({ validator, db }) =>
+      db
+        .insertInto('node_holds')
+        .values({ node_id: validator.nodeId, kind: 'hold', actor: 'a', reason: 'r', expires_at: ago(-60) })
+        .execute(),
+    'it has had no time to dial': ({ row }) => row({ ended_at: ago(0) }),
+    'the sentry is down': ({ sentry }) => sentry.report({ active: false }),
+    'the sentry still has the release': ({ row }) => row({ upgrade_phase: 'VERIFYING' }),
+    'the sentry failed for another reason': ({ check }) => check({ reasons: '[{"code": "sync_stalled"}]' }),
+  }),
+)('leaves the validator alone if %s', async (_, change) => {
+  expect(await restartsAfter(change)).toEqual([]);
+});

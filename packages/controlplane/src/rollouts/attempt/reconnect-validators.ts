@@ -1,0 +1,100 @@
+import { create } from '@bufbuild/protobuf';
+import { ArtifactKind, Operation, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { requiredCapabilities } from '@hoodcloud/contracts/wire/required-capabilities';
+import { SENTRY } from '@hoodcloud/domain/node/node-types';
+import { needsReconnect, RECONNECT_WITHIN_MS } from '@hoodcloud/domain/node-health/reconnect';
+import { sql } from 'kysely';
+import { insertUnawaited } from '../../commands/command-store.ts';
+import type { Database, Db } from '../../db/database.ts';
+import { appendEvent, nodeSubject } from '../../events/append-event.ts';
+import type { Reconciler } from '../../feature/feature.ts';
+import { isAmong, loadConditions } from '../../nodes/node-conditions.ts';
+import { loadCommandSettings, type SettingsSource, wireBudgets } from '../release/upgrade-command.ts';
+
+/** A command that its host gets later rests on stale facts. */
+const EXPIRES_MS = 30_000;
+
+interface Candidate {
+  readonly nodeId: string;
+  readonly sentryId: string;
+  readonly rolloutId: string;
+  readonly attemptId: string;
+  readonly restoredAt: Date;
+  readonly chain_profile_id: string;
+  readonly binary_name: string;
+  readonly restartPid: number;
+  readonly isImage: boolean;
+  readonly checksum: string;
+}
+
+/** Completes the undo of a sentry that has cut validators off, by restarting those that do not return by themselves. */
+export function reconnectValidators(db: Database, chains: SettingsSource): Reconciler {
+  return {
+    name: 'reconnect-validators',
+    intervalMs: 3_000,
+    run: async (now) => {
+      for (const one of await loadCandidates(db)) {
+        const nodes = await loadConditions(db, now, isAmong([one.nodeId, one.sentryId]));
+        const [validator, sentry] = [nodes.get(one.nodeId), nodes.get(one.sentryId)];
+        if (!validator || !sentry || !needsReconnect(validator, sentry.conditions, one.restoredAt.getTime())) continue;
+        await requestRestart(db, chains, one, sentry.name);
+        return 1;
+      }
+      return 0;
+    },
+  };
+}
+
+async function requestRestart(
+  db: Database,
+  chains: SettingsSource,
+  candidate: Candidate,
+  sentry: string,
+): Promise<void> {
+  const { nodeId, rolloutId, attemptId, restartPid, isImage, checksum } = candidate;
+  const { runtime, stableMs } = await loadCommandSettings(chains, candidate);
+  const payload = create(UpgradePayloadSchema, {
+    attemptId,
+    operation: Operation.UPGRADE,
+    binaryName: candidate.binary_name,
+    artifact: { kind: isImage ? ArtifactKind.IMAGE : ArtifactKind.FILE, checksum },
+    budgets: wireBudgets(runtime, stableMs),
+    restartPid,
+  });
+  payload.requiredCapabilities = requiredCapabilities(payload);
+  await db.transaction().execute(async (tx) => {
+    await insertUnawaited(tx, nodeId, 'UPGRADE', payload, EXPIRES_MS);
+    await appendEvent(tx, {
+      kind: 'node_restart_requested',
+      ...nodeSubject(nodeId, rolloutId),
+      actor: 'system:upgrade-watch',
+      data: { sentry },
+    });
+  });
+}
+
+/** The validators that signed until a restored sentry's upgrade, have not since, and that nobody else is working on. */
+async function loadCandidates(db: Db): Promise<Candidate[]> {
+  const recently = sql`now() - make_interval(secs => ${RECONNECT_WITHIN_MS / 1000})`;
+  const { rows } = await sql<Candidate>`
+    select n.id as "nodeId", v.node_id as "sentryId", v.rollout_id as "rolloutId", rn.ended_at as "restoredAt",
+           'reconnect.' || v.id || '.' || n.id as "attemptId", n.chain_profile_id, c.binary_name,
+           c.main_pid as "restartPid", c.artifact_kind = 'image' as "isImage", c.running_checksum as checksum
+      from health_validations v
+      join rollout_nodes rn on rn.id = v.rollout_node_id
+      join nodes sentry on sentry.id = v.node_id and sentry.node_type = ${SENTRY}
+      join nodes n on n.chain_profile_id = sentry.chain_profile_id
+      join node_components c on c.node_id = n.id and c.binary_name = v.binary_name
+     where v.ended_at > ${recently} and 'validator_cut_off' in (v.reasons -> 0 ->> 'code', v.watch_reason ->> 'code')
+       and (rn.status = 'rolled_back' or rn.status = 'failed' and rn.upgrade_phase = 'ROLLED_BACK')
+       and n.signed_at between greatest(${recently}, v.since - interval '2 minutes') and rn.ended_at
+       and c.main_pid > 0 and not coalesce(abs(c.halt_height - n.height) <= 1, false)
+       and n.state <> 'maintenance' and n.quarantined_at is null and n.removed_at is null
+       and not exists (select from node_holds h
+                        where h.node_id = n.id and h.kind = 'hold' and coalesce(h.expires_at > now(), true))
+       and not exists (select from events e
+                        where e.node_id = n.id and e.kind = 'node_restart_requested' and e.occurred_at > v.since)`.execute(
+    db,
+  );
+  return rows;
+}
