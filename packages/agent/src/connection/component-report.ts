@@ -100,8 +100,7 @@ export async function reportOn(
   const following = component.keys?.follow(status, keysInUse(signing)).then(() => null, describeError);
   // Memory is only shown, so a failure to read it must not make the component look down.
   const memory = status.mainPid ? await residentBytes(status.mainPid).catch(() => null) : null;
-  // Nor must a failed search for a second instance.
-  const others = status.otherInstances ?? (await runtime.otherInstances?.(status).catch(() => null));
+  const others = status.otherInstances ?? (await runtime.otherInstances?.(status));
   const report = {
     binaryName,
     runtimeType: RUNTIME_TYPES[runtime.runtimeType],

@@ -42,6 +42,15 @@ it('reports a second instance until it exits, but not while it is young or the n
   expect(await watch.beside([node])).toEqual([]);
 });
 
+it('a search that fails does not take back what an earlier one found', async () => {
+  const [node, second] = [await run('start', DATABASE), await run('start', 'exec 3>>db/wal')];
+  const paths = { ...files };
+  const watch = new SecondInstances(paths, 0);
+  await watch.beside([node]);
+  paths.dataDir = paths.installPath = '\0';
+  expect(await watch.beside([node])).toEqual([`pid ${second.mainPid}`]);
+});
+
 it.each([
   ['a query that only reads', 'start', 'exec 3<db/LOCK'],
   ['another subcommand', 'export', DATABASE],

@@ -41,16 +41,21 @@ export class SecondInstances {
     if (nodes.length === 0) return [];
     if (performance.now() >= this.#searchAt) {
       this.#searchAt = performance.now() + this.#lastingMs;
-      const own = units.flatMap(({ mainPid, nodeProcess }) => [mainPid, nodeProcess?.pid]);
-      const found: ProcessIdentity[] = [];
-      for (const other of await instancesOutside(this.#files, nodes)) {
-        if ((await ageMs(other)) < this.#lastingMs || (await descendsFrom(other.pid, own))) continue;
-        const repeats = await Promise.all(nodes.map(({ pid }) => this.#repeats(other.pid, pid)));
-        if (repeats.includes(true)) found.push(other);
-      }
-      this.#found = found;
+      // A search that fails does not show that a second instance has ended.
+      this.#found = await this.#search(units, nodes).catch(() => this.#found);
     }
     return (await stillAlive(this.#found)).map(({ pid }) => `pid ${pid}`);
+  }
+
+  async #search(units: readonly Unit[], nodes: readonly ProcessIdentity[]): Promise<ProcessIdentity[]> {
+    const own = units.flatMap(({ mainPid, nodeProcess }) => [mainPid, nodeProcess?.pid]);
+    const found: ProcessIdentity[] = [];
+    for (const other of await instancesOutside(this.#files, nodes)) {
+      if ((await ageMs(other)) < this.#lastingMs || (await descendsFrom(other.pid, own))) continue;
+      const repeats = await Promise.all(nodes.map(({ pid }) => this.#repeats(other.pid, pid)));
+      if (repeats.includes(true)) found.push(other);
+    }
+    return found;
   }
 
   async #repeats(other: number, node: number): Promise<boolean> {
