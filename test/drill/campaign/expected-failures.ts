@@ -22,19 +22,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'compose,local-rollback,refuses-peers,partition@swap:validator',
   },
   {
-    why: 'A node that crashes after its health check is healthy until its third crash, and opens only warnings.',
-    faults: ['no-page'],
-    sometimes: ['called-healthy'],
-    where: /crashes-later/,
-    shownBy: 'systemd,config-change,crashes-later,cancel@check:first',
-  },
-  {
-    why: 'CometBFT stops dialing a sentry that has refused it, so the validator stays cut off after the undo.',
-    faults: ['cut-off'],
-    where: /refuses-peers/,
-    shownBy: 'systemd,rollback,refuses-peers,cancel@check:first,full-disk@before:validator',
-  },
-  {
     why: 'A validator that is cut off after a fork pages nobody until its health check has timed out.',
     faults: ['no-page'],
     where: /fork.*,refuses-peers/,
@@ -47,12 +34,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'systemd,governance-fork,refuses-peers,agent-killed@check:standby,server-restored@check:first',
   },
   {
-    why: 'A node that was left stopped counts as succeeded, and is not checked when it runs again.',
-    faults: ['passed-a-bad-release'],
-    where: /(refuses-peers|crashes-at-once),.*failover/,
-    shownBy: 'compose,replaced-fork-release,refuses-peers,prepared-failover@before:sentry-1,pause@swap:first',
-  },
-  {
     why: 'An upgrade exits with 0 although it has left a node behind, or has undone it.',
     faults: ['false-success'],
     where: /coordinated-restart,(?!good)|fork.*,old-build,.*failover/,
@@ -63,13 +44,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     faults: ['called-healthy', 'passed-a-bad-release'],
     where: /loses-key,.*failover/,
     shownBy: 'compose,patch,loses-key,failover-in-blackout@swap:standby',
-  },
-  {
-    why: 'A node that falls ever further behind its chain passes its check, and is healthy if its siblings lag too.',
-    faults: ['called-healthy', 'passed-a-bad-release'],
-    sometimes: ['no-page', 'cut-off'],
-    where: /,lags/,
-    shownBy: 'compose,replaced-fork-release,lags,full-disk@check:first,server-restored@swap:standby',
   },
   {
     why: 'One exit at a fork brings back the old release, which cannot run there.',

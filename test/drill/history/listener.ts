@@ -49,7 +49,7 @@ async function newestRollout(api: Api): Promise<RolloutSaid | null> {
     id,
     version,
     status,
-    nodes: Object.fromEntries(rows.map((row) => [row.node_name, row.regression ? 'regressed' : row.status])),
+    nodes: Object.fromEntries(rows.map((row) => [row.node_name, shownStatus(row)])),
     readyForFork: fork?.nodes.filter(({ ready }) => ready).map(({ node_name }) => node_name) ?? [],
     unharmed: rows
       .filter(({ left_stopped }) => left_stopped)
@@ -75,4 +75,10 @@ async function textAt({ key }: Api, url: string): Promise<string> {
   const text = await response.text();
   if (!response.ok) throw new Error(`${url} answered ${response.status}: ${text}`);
   return text;
+}
+
+function shownStatus({ status, regression, problem, left_stopped }: RolloutNodeView): string {
+  if (regression) return 'regressed';
+  if (problem) return left_stopped ? 'unwell' : 'in doubt';
+  return status;
 }

@@ -79,6 +79,14 @@ const PLANTED = [
   ['called-not-signing', said({ validatorsNotSigning: 1 }), {}, span('blind')],
   ['wrong-version', shownAs({ version: 'v1.0.0' })],
   ['passed-a-bad-release', (sample) => rpc({ process: `${Math.floor(sample.at / 40)}` })(sample), BAD],
+  [
+    'never-blamed',
+    (sample) =>
+      [rpc({ process: `${Math.floor(sample.at / 40)}` }), rollout({ nodes: { rpc: 'in doubt' } })].map((change) =>
+        change(sample),
+      ),
+    BAD,
+  ],
   ['failed-a-good-release', rollout({ nodes: { rpc: 'failed' } }), {}, span('interrupted', 'rpc', 30)],
   ['called-unharmed', (sample) => [rpc(DOWN), rollout({ unharmed: ['rpc'] })].map((change) => change(sample))],
   ['called-halted', undefined, command({ exitCode: 3, output: 'Paused. The chain has been halted at height 7.' })],

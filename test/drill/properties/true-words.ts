@@ -1,6 +1,6 @@
 import type { Goal, NodeTruth } from '../history/history.ts';
 import type { Instant } from './instant.ts';
-import { type Finding, forEachNode, NOTICE_SECONDS, type Property, whileHeard } from './rule.ts';
+import { type Finding, forEachNode, NOTICE_SECONDS, PAGE_SECONDS, type Property, whileHeard } from './rule.ts';
 
 const aboutNodes = (wrong: Parameters<typeof forEachNode>[1]) => whileHeard(forEachNode(NOTICE_SECONDS, wrong));
 
@@ -35,17 +35,11 @@ export const trueWords: Property = {
     const version = sample.said?.nodes[name]?.version;
     return version && release && version !== release && `runs ${release}, and is shown with ${version}`;
   }),
-  'passed-a-bad-release': aboutNodes((now, name) => {
-    const [rollout, what, { release }] = [now.sample.said?.rollout, now.troubles.get(name)?.what, now.past(name)];
-    const hasPassed = rollout?.version === release && rollout?.nodes[name] === 'succeeded';
-    return (
-      hasPassed &&
-      what &&
-      now.qualityOf(release) === 'bad' &&
-      !now.is('impaired', name) &&
-      `is ${what} on ${release}, and counts as succeeded`
-    );
-  }),
+  'passed-a-bad-release': aboutNodes(badlyOffAs('succeeded')),
+
+  // A watch may take its time to tell a regression from a passing problem, as long as it shows that problem.
+  'never-blamed': whileHeard(forEachNode(PAGE_SECONDS, badlyOffAs('in doubt'))),
+
   'failed-a-good-release': aboutNodes((now, name) => {
     const hasCause =
       now.hasFlawedRelease || now.was('interrupted', name) || now.was('impaired', name) || now.was('stopped', name);
@@ -110,6 +104,20 @@ export const trueWords: Property = {
     },
   },
 };
+
+function badlyOffAs(status: string): Parameters<typeof forEachNode>[1] {
+  return (now, name) => {
+    const [rollout, what, { release }] = [now.sample.said?.rollout, now.troubles.get(name)?.what, now.past(name)];
+    const hasPassed = rollout?.version === release && rollout?.nodes[name] === status;
+    return (
+      hasPassed &&
+      what &&
+      now.qualityOf(release) === 'bad' &&
+      !now.is('impaired', name) &&
+      `is ${what} on ${release}, and counts as ${status}`
+    );
+  };
+}
 
 function hasEverHalted(now: Instant): boolean {
   for (let one: Instant | undefined = now; one; one = one.previous) if (one.troubles.has('chain')) return true;

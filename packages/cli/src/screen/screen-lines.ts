@@ -45,8 +45,8 @@ export function bestHeight(nodes: readonly RolloutNodeView[]): number | null {
   return medianOf(up.map(({ height }) => height)) ?? medianOf(nodes.map(({ height }) => height));
 }
 
-function toneOf({ status, regression }: RolloutNodeView): Tone {
-  if (status === 'succeeded') return regression ? 'bad' : 'good';
+function toneOf({ status, regression, problem }: RolloutNodeView): Tone {
+  if (status === 'succeeded') return regression || problem ? 'bad' : 'good';
   if (isInFlight(status)) return 'busy';
   return status === 'failed' || status === 'rolled_back' ? 'bad' : 'dim';
 }

@@ -134,6 +134,12 @@ export const rolloutNodeSchema = z
       .nullable()
       .optional()
       .describe('What went wrong after it passed its health check; null if nothing did.'),
+    problem: reasonSchema
+      .nullable()
+      .optional()
+      .describe(
+        'What is wrong now with a node that has succeeded and is still watched, or that was left stopped and has been started since. The release need not be the cause.',
+      ),
     downtime_ms: z
       .number()
       .int()

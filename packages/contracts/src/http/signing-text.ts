@@ -108,8 +108,9 @@ export function missedText(missed: MissedTurnsView | null | undefined): string |
 }
 
 /** `watched for 9 min more`; null if the node is not being watched. A watch lasts at least as long as its rollout. */
-export function watchedText({ watched_until: until, regression }: RolloutNodeView, now: Date): string | null {
+export function watchedText({ watched_until: until, regression, problem }: RolloutNodeView, now: Date): string | null {
   if (regression) return 'failed after its check';
+  if (problem) return 'not well now';
   if (!until) return null;
   const minutes = Math.ceil((Date.parse(until) - now.getTime()) / 60_000);
   return minutes > 0 ? `watched for ${renderDuration(minutes * 60_000)} more` : 'still watched';

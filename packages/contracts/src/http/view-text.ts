@@ -122,8 +122,8 @@ export function messagesOf(reasons: readonly ReasonView[]): string {
 }
 
 /** Why a rollout's node has its status, or what went wrong after it succeeded. */
-export function nodeMessagesOf({ why, regression }: RolloutNodeView): string {
-  return regression?.sentence ?? messagesOf(why);
+export function nodeMessagesOf({ why, regression, problem }: RolloutNodeView): string {
+  return (regression ?? problem)?.sentence ?? messagesOf(why);
 }
 
 /**

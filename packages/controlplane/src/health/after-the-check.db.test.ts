@@ -1,8 +1,9 @@
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { listNodeUpgrades } from '../nodes/node-upgrades.ts';
+import { listRolloutNodes } from '../rollouts/read/rollout-node-read-model.ts';
 import { loadHealthHolds } from '../rollouts/snapshot/load-health-holds.ts';
-import { chainHealth, HealthFixture } from '../testing/health/health-fixture.ts';
+import { chainHealth, HealthFixture, NEW } from '../testing/health/health-fixture.ts';
 import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { missedTurns } from './missed-turns.ts';
@@ -172,4 +173,20 @@ it('trouble that the watch is following gets no second page', async () => {
   expect(await node.incidents(100)).toEqual([]);
   await node.watch(700_000);
   expect(await node.incidents(100)).toMatchObject([{ category: 'node_unhealthy' }]);
+});
+
+it.each(['watched', 'left stopped'])('a node that is %s shows its problem beside its success', async (kind) => {
+  const node = await aNode();
+  const { rollout_id, rollout_node_id, id } = await passedCheck(node);
+  const row = { status: 'succeeded', attempt_count: 1, installed_checksum: NEW, left_stopped: kind !== 'watched' };
+  await fixture.db.updateTable('rollout_nodes').set(row).where('id', '=', rollout_node_id).execute();
+  if (row.left_stopped) await fixture.db.deleteFrom('health_validations').where('id', '=', id).execute();
+  const problemAfter = async (report) => {
+    await node.report(report);
+    return (await listRolloutNodes(fixture.db, {}, rollout_id, { limit: 1 })).items[0].problem?.code;
+  };
+  expect(await problemAfter({ active: false, mainPid: 0 })).toBeUndefined();
+  expect(await problemAfter({ active: false, mainPid: 0, crashed: true })).toBe('component_crashed');
+  expect(await problemAfter({ metrics: metricsOf({ catching_up: 1 }) })).toBe('node_syncing');
+  expect(await problemAfter({})).toBeUndefined();
 });

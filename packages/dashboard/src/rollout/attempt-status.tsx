@@ -11,9 +11,12 @@ import { useNow } from '../components/use-now.ts';
 export function AttemptStatus({ node }: { readonly node: RolloutNodeView }): ReactNode {
   return (
     <>
-      <StatusMark status={node.regression ? 'critical' : node.status} text={attemptStatusText(node)} />
+      <StatusMark
+        status={node.regression ? 'critical' : node.problem ? 'degraded' : node.status}
+        text={attemptStatusText(node)}
+      />
       {node.missed && <div className="batch-text">missed: {missedText(node.missed)}</div>}
-      {(node.watched_until || node.regression) && <Watched node={node} />}
+      {(node.watched_until || node.regression || node.problem) && <Watched node={node} />}
     </>
   );
 }

@@ -6,12 +6,14 @@ import {
   rolloutNodeSchema,
 } from '@hoodcloud/contracts/http/rollout-node-views';
 import { failureClassOf } from '@hoodcloud/domain/attempt/failure-class';
+import { problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { isFailure } from '@hoodcloud/domain/rollout/snapshot/decision-context';
 import { sql } from 'kysely';
 import { containsText, type Db } from '../../db/database.ts';
 import { decodeCursor, toPage } from '../../http/page-cursor.ts';
-import { shownColumns, storedReason, storedReasons, timestampOrNull } from '../../http/views.ts';
+import { reasonView, shownColumns, storedReason, storedReasons, timestampOrNull } from '../../http/views.ts';
 import { isOnline } from '../../nodes/liveness.ts';
+import { isAmong, loadUnwell } from '../../nodes/node-conditions.ts';
 import { missedView } from '../../nodes/signing-view.ts';
 import type { ChainLimits } from '../snapshot/load-rollout-snapshot.ts';
 import { nodeFacts } from '../snapshot/rollout-facts.ts';
@@ -30,12 +32,27 @@ export async function listRolloutNodes(
   const now = new Date();
   const rows = await select.execute();
   const why = await explainNodes(db, chains, { rolloutId, rows, now });
+  const problems = await problemsOf(db, rows, now);
   return toPage(
     rows,
     filter.limit,
-    (row) => nodeView(row, why.get(row.node_id) ?? [], now),
+    (row) => ({ ...nodeView(row, why.get(row.node_id) ?? [], now), problem: problems.get(row.node_id) ?? null }),
     (row) => [row.batch_order, row.node_name],
   );
+}
+
+/** By node ID. A regression takes time to show, and a node that was left stopped has no watch that could find one. */
+async function problemsOf(db: Db, rows: readonly RolloutNodeRow[], now: Date): Promise<Map<string, ReasonView>> {
+  const unproven = rows
+    .filter((row) => row.status === 'succeeded' && row.has_release && (row.watch_until !== null || row.left_stopped))
+    .map(({ node_id }) => node_id);
+  const problems = new Map<string, ReasonView>();
+  if (unproven.length === 0) return problems;
+  for (const [id, { conditions }] of await loadUnwell(db, now, isAmong(unproven))) {
+    const problem = problemOf(conditions);
+    if (problem && problem.code !== 'component_stopped') problems.set(id, reasonView(problem));
+  }
+  return problems;
 }
 
 /** Selects the page's rows first, because looking up commands and health checks for 10,000 rows is expensive. */

@@ -45,6 +45,7 @@ export function selectNodes(db: Db, rolloutId: string) {
       'n.last_heartbeat_at',
       'n.height',
       'c.running_checksum as current_checksum',
+      sql<boolean | null>`c.installed_checksum = rn.installed_checksum`.as('has_release'),
       'cmd.attempt_id as command_attempt_id',
       sql<AgentOperation | null>`cmd.operation`.as('operation'),
       'cmd.status as command_status',
