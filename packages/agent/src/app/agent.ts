@@ -118,7 +118,7 @@ async function prepareComponents(config: AgentConfig, shared: SharedByAdapters, 
     if (needsPreparing) await runtime.prepare();
     for (const warning of await runtime.warnings()) log.warn({ component: binaryName }, warning);
   }
-  return withSigning(components);
+  return withSigning(components, config.state_dir);
 }
 
 interface PreparedNode {

@@ -107,7 +107,7 @@ export class PodNode {
     const log = this.#parts.log.child({ pod: this.#name });
     if (config.observe) await requireNothingUnderWay(config);
     for (const { runtime } of this.#components) for (const warning of await runtime.warnings()) log.warn(warning);
-    const components = withSigning(this.#components);
+    const components = withSigning(this.#components, config.state_dir);
     const host = {
       label: '',
       shared: sharedByAdapters(),

@@ -37,6 +37,8 @@ export interface SigningSource {
   readonly component: SigningComponent;
   /** The node's other components, such as the beacon node of a validator client. */
   readonly siblings: readonly SigningComponent[];
+  /** The file for what the reader must still know after a restart of the agent. */
+  readonly statePath?: string;
   /** The profile's probes for the component. */
   readonly probes: readonly Probe[];
 }

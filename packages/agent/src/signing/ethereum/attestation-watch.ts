@@ -10,6 +10,7 @@ import {
 } from '@hoodcloud/domain/signing/attestations';
 import { MOST_KEYS_TO_WAIT } from '@hoodcloud/domain/signing/sync-committee';
 import { isSigned, MARKS } from '@hoodcloud/domain/signing/turns';
+import { type StateFile, stateFile } from '../../lifecycle/state-file.ts';
 import { type BeaconApi, BeaconFailure, type ChainClock } from '../../probes/beacon-api.ts';
 import { BeaconDuties } from '../../probes/beacon-duties.ts';
 import type { SigningReading, TurnLog } from '../signing-reader.ts';
@@ -30,6 +31,12 @@ interface Epoch extends EpochAttendance {
   wasMarked?: boolean;
 }
 
+/** Kept on disk, or an agent that restarts while keys are silent would take that for usual. */
+interface Remembered {
+  readonly genesisMs: number;
+  readonly usual: readonly (readonly [number, UsualMisses])[];
+}
+
 /** The validators that are followed. */
 export interface Followed {
   readonly ids: readonly string[];
@@ -45,20 +52,25 @@ export class AttestationWatch {
   readonly #api: BeaconApi;
   readonly #now: () => number;
   readonly #epochs = new Map<number, Epoch>();
-  readonly #usual = new Map<number, UsualMisses>();
+  readonly #usual: Map<number, UsualMisses>;
+  readonly #file: StateFile<Remembered> | null;
   /** Since when the beacon node has been synced at every reading. */
   #contact: { readonly since: number; readonly clock: ChainClock } | null = null;
   #listed: { readonly digest: string; readonly epoch: number; readonly all: BeaconValidator[] } | null = null;
-  #genesisMs: number | null = null;
+  #genesisMs: number | null;
   #committee: { readonly of: readonly BeaconValidator[]; readonly endsAt: number | null } | null = null;
   #rewardsDueAt = 0;
   #hasRewards = false;
   /** The rewards have contradicted it. Its marks would follow every missed epoch, and hide that they are in a row. */
   #distrustsLiveness = false;
 
-  constructor(api: BeaconApi, now: () => number) {
+  constructor(api: BeaconApi, now: () => number, statePath?: string) {
     this.#api = api;
     this.#now = now;
+    this.#file = statePath === undefined ? null : stateFile(statePath);
+    const remembered = this.#file?.read();
+    this.#usual = new Map(remembered?.usual);
+    this.#genesisMs = remembered?.genesisMs ?? null;
   }
 
   /** The beacon node may have restarted, and then takes validators for absent that were not. */
@@ -102,6 +114,7 @@ export class AttestationWatch {
       }
     }
     for (const [number, epoch] of this.#epochs) this.#mark(number, epoch, turns);
+    await this.#file?.write({ genesisMs: clock.genesisMs, usual: [...this.#usual] });
     // A beacon node whose head is still in the previous epoch may refuse the current one.
     const [error] = errors.length > 1 && !this.#hasRewards ? errors : [];
     const committeeMs = ((await this.#committeeEnd(validators, current, clock)) ?? 0) - this.#now();

@@ -1,7 +1,10 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { turnsFrom } from '@hoodcloud/domain/signing/turns';
 import { BeaconMock, GENESIS_ROOT, validatorKey } from '@hoodcloud/testkit/chains/beacon-mock';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { ProbeConfig } from '../../probes/component-probes.ts';
 import { presetSource } from '../../testing/preset-source.ts';
 import { type SigningReader, type SigningReading, TurnLog } from '../signing-reader.ts';
@@ -227,6 +230,18 @@ describe('with 20 keys whose release changes as epoch 12 begins', () => {
     refused = [/rewards/, 500];
     await runTo(16.8);
     expect(turnsFrom(turns, 15)).toBe('SS');
+  });
+
+  it('a restart of the agent does not make silent keys usual', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'hoodcloud-usual-'));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    const source = { ...presetSource('lighthouse', at('beacon', 'keymanager')), statePath: join(folder, 'state.json') };
+    beacon.attests = allBut(5);
+    for (const until of [15.5, 19.5]) {
+      [reader, turns] = [ethereumReader(source, () => now), new TurnLog()];
+      await runTo(until);
+      expect(turnsFrom(turns, 12)).toMatch(/^M{2,}$/);
+    }
   });
 
   it('sees silent keys on a chain of which a third is always offline', async () => {

@@ -45,7 +45,7 @@ export function ethereumReader(source: SigningSource, now: () => number = Date.n
   const { keymanagers, ids, beacon } = signer;
   const reader = new EthereumReader(
     keymanagers.size === 0 ? null : new LoadedKeys(keymanagers, now),
-    beacon ? new AttestationWatch(beacon, now) : null,
+    beacon ? new AttestationWatch(beacon, now, source.statePath) : null,
     ids ? { ids, digest: 'agent.yaml' } : null,
   );
   return withNetwork(source, reader);

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { Probe } from '@hoodcloud/contracts/wire/agent-v1';
 import type { MomentWait } from '../../upgrade/executor/action.ts';
 import { validatorKeys } from '../ethereum/duty-wait.ts';
@@ -12,11 +13,14 @@ interface Signing {
 }
 
 /** Gives each component of one node its signing watch, and its wait for a good moment to stop. */
-export function withSigning<T extends SigningSource['component']>(components: readonly T[]): (T & Signing)[] {
+export function withSigning<T extends SigningSource['component'] & { readonly binaryName: string }>(
+  components: readonly T[],
+  stateDir: string,
+): (T & Signing)[] {
   const watches: SigningWatch[] = [];
   return components.map((component) => {
     const node = { component, siblings: components.filter((other) => other !== component) };
-    const signing = new SigningWatch(node);
+    const signing = new SigningWatch({ ...node, statePath: join(stateDir, 'signing', `${component.binaryName}.json`) });
     watches.push(signing);
     return {
       ...component,
