@@ -39,9 +39,7 @@ it('totals what the attempts cost, unless a node may still be down', () => {
   expect(costText([done, undone])).toBe('Longest time from stop to process start: 4.2 s. Missed in total: 4 blocks.');
   expect(costText([done, { ...undone, missed: null }])).toContain('at least 2');
   const uncounted = { ...done, missed: { ...missed, count: 0, at_least: true } };
-  expect(costText([uncounted])).toMatch(
-    / Missed blocks: none so far, but not all are counted; see hoodctl rollout nodes\.$/,
-  );
+  expect(costText([uncounted])).toMatch(/ Missed blocks are not counted yet; see hoodctl rollout nodes\.$/);
   expect(costText([done, rolloutNodeView({ status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' })])).toBe('');
 });
 

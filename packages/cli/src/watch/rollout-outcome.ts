@@ -83,7 +83,6 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
   const count = counted.reduce((sum, one) => sum + one.count, 0);
   const isPartial = counted.length < stopped.length || counted.some(({ at_least }) => at_least);
   // The last node's count arrives a few seconds after the rollout's end.
-  if (isPartial && count === 0)
-    return `${time} Missed ${unit}s: none so far, but not all are counted; see hoodctl rollout nodes.`;
+  if (isPartial && count === 0) return `${time} Missed ${unit}s are not counted yet; see hoodctl rollout nodes.`;
   return `${time} Missed in total: ${missedText({ unit, count, at_least: isPartial })}.`;
 }

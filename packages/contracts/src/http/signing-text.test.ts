@@ -50,6 +50,7 @@ it('aligns neither different units nor checks, and shows a mark that it does not
 
 it('claims no figure that is unknown or out of date', () => {
   expect(missedShareText(validator('SM?-NF', 9).signing)).toBe('1 of 4, 1 in part, 1 unknown');
+  expect(missedShareText({ turns: 'SMS', status: 'not_signing' })).toBe('1 of 3, then unknown');
   expect(missedShareText(validator('??', 9).signing)).toBe('2 unknown');
   expect(missableText(validator('S', 9, { status: 'unknown' }).signing)).toBeNull();
   expect([0, 1].map((count) => missedText({ count, unit: 'block', at_least: true }))).toEqual([

@@ -1,6 +1,6 @@
 import { missedText as missedTurnsText } from '@hoodcloud/domain/signing/missed-turns';
 import type { SigningStatus } from '@hoodcloud/domain/signing/signing';
-import { isSigned, MARKS, type Mark, TURNS_KEPT, type TurnUnit } from '@hoodcloud/domain/signing/turns';
+import { isSigned, MARKS, type Mark, missesMost, TURNS_KEPT, type TurnUnit } from '@hoodcloud/domain/signing/turns';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import type { RolloutNodeView } from './rollout-node-views.ts';
 import type { MissedTurnsView, SigningCounts, SigningView, ValidatorView } from './signing.ts';
@@ -85,13 +85,20 @@ export function signingLabel(signing: SigningView): string {
 }
 
 /** How many of the turns that were due and read it missed, and how many were not read, such as `3 of 98, 2 unknown`. */
-export function missedShareText({ turns }: SigningView): string | null {
+export function missedShareText({ turns, status }: SigningView): string | null {
   const marks = [...turns];
   const [missed = 0, partly, unread] = [MARKS.missed, MARKS.partly, MARKS.unread].map(
     (one) => marks.filter((mark) => mark === one).length,
   );
   const due = missed + marks.filter(isSigned).length;
-  const parts = [due && `${missed} of ${due}`, partly && `${partly} in part`, unread && `${unread} unknown`];
+  // A validator that is down or cut off cannot read the turns that it misses.
+  const isStale = status === 'not_signing' && isSigned(marks.at(-1) ?? '') && !missesMost(turns);
+  const parts = [
+    due && `${missed} of ${due}`,
+    partly && `${partly} in part`,
+    unread && `${unread} unknown`,
+    isStale && 'then unknown',
+  ];
   return parts.filter(Boolean).join(', ') || null;
 }
 
