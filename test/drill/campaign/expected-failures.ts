@@ -16,12 +16,6 @@ export function excuses(expected: readonly ExpectedFailure[], scenario: string, 
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
-    why: 'A validator whose host is offline pages only after 150 seconds.',
-    faults: ['no-page'],
-    where: /partition@\w+:validator/,
-    shownBy: 'compose,local-rollback,refuses-peers,partition@swap:validator',
-  },
-  {
     why: 'A validator that is cut off after a fork pages nobody until its health check has timed out.',
     faults: ['no-page'],
     where: /fork.*,refuses-peers/,
@@ -34,12 +28,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'systemd,governance-fork,refuses-peers,agent-killed@check:standby,server-restored@check:first',
   },
   {
-    why: 'An upgrade exits with 0 although it has left a node behind, or has undone it.',
-    faults: ['false-success'],
-    where: /coordinated-restart,(?!good)|fork.*,old-build,.*failover/,
-    shownBy: 'compose,coordinated-restart,loses-key,starved-cpu@swap:first',
-  },
-  {
     why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
     faults: ['called-healthy', 'passed-a-bad-release'],
     where: /loses-key,.*failover/,
@@ -47,7 +35,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     why: 'One exit at a fork brings back the old release, which cannot run there.',
-    faults: ['ready-but-not-crossed', 'false-completion'],
+    faults: ['ready-but-not-crossed'],
     where: /fork.*,crashes-once/,
     shownBy: 'compose,governance-fork,crashes-once',
   },
@@ -56,17 +44,5 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     faults: ['ready-but-not-crossed'],
     where: /^compose,.*,old-build/,
     shownBy: 'compose,governance-fork,old-build,failover-in-blackout@swap:standby',
-  },
-  {
-    why: 'The incident for a failed undo or rollback stays open after the node is well again.',
-    faults: ['incident-stays-open'],
-    where: /fork.*,(crashes-(at-)?once|old-build)|,rollback,/,
-    shownBy: 'compose,governance-fork,crashes-once',
-  },
-  {
-    why: 'The incident for a stalled check stays open after a later release has repaired the node.',
-    faults: ['incident-stays-open'],
-    where: /fork.*,loses-key/,
-    shownBy: 'systemd,halt-height-fork,loses-key,starved-cpu@armed:sentry-1',
   },
 ];
