@@ -28,12 +28,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     shownBy: 'systemd,governance-fork,refuses-peers,agent-killed@check:standby,server-restored@check:first',
   },
   {
-    why: 'A standby that got the validator key in mid-upgrade is not expected to sign with it.',
-    faults: ['called-healthy', 'passed-a-bad-release'],
-    where: /loses-key,.*failover/,
-    shownBy: 'compose,patch,loses-key,failover-in-blackout@swap:standby',
-  },
-  {
     why: 'One exit at a fork brings back the old release, which cannot run there.',
     faults: ['ready-but-not-crossed'],
     where: /fork.*,crashes-once/,

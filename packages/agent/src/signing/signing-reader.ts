@@ -65,6 +65,8 @@ export interface SigningReading {
   readonly syncCommitteeSeconds?: number;
   /** By how much its newest block is older than usual. Left out if that is little. */
   readonly headDelaySeconds?: number;
+  /** A validator's key that was in its key file when it started with another. */
+  readonly ignoredKey?: string;
   /** Left out while the node catches up. */
   readonly currentTurn?: number;
   readonly missableBlocks?: number;

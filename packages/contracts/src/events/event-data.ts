@@ -200,7 +200,7 @@ export const EVENT_DATA = {
     reason: why,
   }),
   node_restart_requested: z.object({
-    sentry: z.string().describe('The sentry whose upgrade had cut this validator off.'),
+    sentry: z.string().describe('The sentry whose upgrade had cut this node off.'),
   }),
   config_drift_overwritten: z.object({
     path: z.string().describe('Absolute path of the config file on the host.'),

@@ -41,7 +41,7 @@ import { activityHeartbeats } from '../rollouts/attempt/activity-heartbeats.ts';
 import { lateRollbacks } from '../rollouts/attempt/late-rollbacks.ts';
 import { maintenanceCleanup } from '../rollouts/attempt/maintenance-cleanup.ts';
 import { nodeUpgradeActivities } from '../rollouts/attempt/node-upgrade-activities.ts';
-import { reconnectValidators } from '../rollouts/attempt/reconnect-validators.ts';
+import { reconnectNodes } from '../rollouts/attempt/reconnect-nodes.ts';
 import { silentHosts } from '../rollouts/attempt/silent-hosts.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
 import { heightWatchdog } from '../rollouts/monitoring/height-watchdog.ts';
@@ -132,7 +132,7 @@ function rolloutsFeature(parts: Parts): Feature {
       maintenanceCleanup(db, config.maintenanceCleanupMs),
       heightWatchdog(db),
       stopWatchdog(db),
-      reconnectValidators(db, parts.chains),
+      reconnectNodes(db, parts.chains),
       lateRollbacks(db, targets),
       rolloutMetrics(db, metrics),
     ],

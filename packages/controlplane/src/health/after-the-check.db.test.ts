@@ -190,3 +190,11 @@ it.each(['watched', 'left stopped'])('a node that is %s shows its problem beside
   expect(await problemAfter({ metrics: metricsOf({ catching_up: 1 }) })).toBe('node_syncing');
   expect(await problemAfter({})).toBeUndefined();
 });
+
+it('a standby that ignores the validator key in its key file pages, until it signs', async () => {
+  const node = await aNode();
+  await node.report(signs('', { standing: 'inactive', keys: { identity: 'BB', count: 1 }, ignoredKey: 'AA' }));
+  expect(await node.incidents()).toMatchObject([{ summary: expect.stringContaining('with AA in its key file') }]);
+  await node.report(signs('SSS'));
+  expect(await node.incidents()).toEqual([]);
+});

@@ -14,7 +14,7 @@ export const PURPOSE_TEXTS: Readonly<Record<Purpose, string>> = {
   undo: 'The agent restores the previous release after a failed attempt.',
   by_hand: 'You ran `stop-node`, `start-node` or `move-out` on the host.',
   reconnect:
-    'A validator that a sentry release has cut off is restarted once that sentry is back. It signs nothing, so waiting protects nothing.',
+    'A node that a sentry release has cut off is restarted once that sentry is back. It gets no blocks, so waiting protects nothing.',
 };
 
 /** What each guard requires. */

@@ -10,6 +10,7 @@ const SHOWN = {
   s: { syncStatus: 'stalled' },
   u: { applicationHealth: 'degraded' },
   m: { signing: { status: 'not_signing', cause: 'it missed the last 5 blocks' } },
+  i: { signing: { status: 'not_signing', ignoredKey: 'AA', keys: { identity: 'CC' } } },
   l: { lagging: true },
   h: { active: false, mainPid: null, stopped: true, applicationHealth: 'critical' },
   c: { active: false, mainPid: null, crashed: true, applicationHealth: 'critical' },
@@ -80,4 +81,9 @@ test('only a resume after the regression lets the rollout go on', () => {
 
 test('a rollout of one batch is never held, so that a fork reaches every node', () => {
   expect(decide(NOW - 5, { rollout: { strategy: 'all_at_once' } }).kind).toBe('run');
+});
+
+test('a standby regresses if it ignores the validator key that it was given, unless it did so before', () => {
+  const withKey = (identity) => watch('iii', { baseline: { signing: { standing: 'inactive', keys: { identity } } } });
+  expect([withKey('BB'), withKey('CC')]).toEqual(['regressed stopped_signing', 'well']);
 });

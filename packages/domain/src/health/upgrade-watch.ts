@@ -90,10 +90,15 @@ function bySymptoms(readings: readonly HealthReading[], input: WatchInput): Watc
 }
 
 const FINDERS: Readonly<Record<Trouble, (reading: HealthReading, input: WatchInput) => Reason | null>> = {
-  signing: ({ signing }, { baseline }) =>
-    baseline?.signing?.wasSteady && isSigningFault(signing?.status) && signing?.status !== baseline.signing.standing
+  signing: ({ signing }, { baseline }) => {
+    const before = baseline?.signing;
+    const hasLostNewKey = signing?.ignoredKey !== undefined && signing.keys?.identity !== before?.keys?.identity;
+    return (before?.wasSteady || hasLostNewKey) &&
+      isSigningFault(signing?.status) &&
+      signing?.status !== before?.standing
       ? reason('stopped_signing', { cause: signing?.cause ?? `it is ${signing?.status}` })
-      : null,
+      : null;
+  },
   lag: ({ syncStatus, lagging, height, receivedAt, mainPid }, { baseline, readings }) => {
     if (syncStatus === 'stalled')
       return baseline?.heightGrowing ? reason('sync_stalled', { height: height ?? 'unknown' }) : null;

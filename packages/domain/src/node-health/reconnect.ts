@@ -7,7 +7,7 @@ export const RECONNECT_WITHIN_MS = 600_000;
 const DIALS_WITHIN_MS = 10_000;
 
 /**
- * Whether only a restart brings back a validator that a sentry had cut off. If a peer accepts a connection and drops it
+ * Whether only a restart brings back a node that a sentry had cut off. If a peer accepts a connection and drops it
  * at once, CometBFT can count that as a success and never dial that peer again.
  * @param restoredAt when the sentry had its previous release back, in epoch milliseconds
  */
@@ -17,5 +17,6 @@ export function needsReconnect(
   restoredAt: number,
 ): boolean {
   const hasHadTime = (lastHeartbeatAt ?? 0) - restoredAt >= DIALS_WITHIN_MS;
-  return hasHadTime && isCutOff(signing) && conditions.Running.status === 'true' && problemOf(sentry) === null;
+  const hasNoBlocks = isCutOff(signing) || conditions.Synced.reason?.code === 'sync_stalled';
+  return hasHadTime && hasNoBlocks && conditions.Running.status === 'true' && problemOf(sentry) === null;
 }

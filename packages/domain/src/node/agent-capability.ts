@@ -21,7 +21,7 @@ const CAPABILITIES = {
   prefetch: 'downloads ahead of a batch',
   stays_armed: 'staying armed during a patch or a replacement',
   start_rules: 'keeping a node down while another one uses its key',
-  restart: 'restarting a validator that has lost its sentries',
+  restart: 'restarting a node that has lost its sentries',
   governance: 'reading governance proposals and plans',
 } as const;
 

@@ -71,6 +71,8 @@ function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode):
       keys?.count ? `its key is ${keys.identity}, but it signed as ${signedAs?.identity}` : 'it has no key loaded',
     ];
   }
+  if (standing === 'inactive' && signing.ignoredKey)
+    return ['not_signing', `it was started with ${signing.ignoredKey} in its key file, but runs with another key`];
   if (standing === 'inactive') return ['inactive', null];
   if (!node.isRunning) return [standing === null ? 'unknown' : 'not_signing', 'it is not running'];
   // An Ethereum validator may still attest through a fallback, but nobody votes on a block that they do not have.

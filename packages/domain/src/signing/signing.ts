@@ -18,6 +18,8 @@ export interface SigningFacts extends Turns {
   readonly unit: TurnUnit;
   readonly keys: SigningKeys | null;
   readonly standing: Standing | null;
+  /** A validator's key that was in its key file when it started with another. */
+  readonly ignoredKey?: string;
   /** The rest of a sync committee that a restart should wait for. */
   readonly syncCommitteeSeconds?: number;
   /** The turn in progress; null while the node is down or catching up. */

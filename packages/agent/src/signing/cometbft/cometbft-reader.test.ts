@@ -1,3 +1,6 @@
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { create } from '@bufbuild/protobuf';
 import { ProbeSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
@@ -17,8 +20,8 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-function readerOf(methods: readonly string[], url = server.url) {
-  const component = { probes: new ComponentProbes({ endpoints: { rpc: { url } } }) };
+function readerOf(methods: readonly string[], url = server.url, dataDir?: string) {
+  const component = { probes: new ComponentProbes({ endpoints: { rpc: { url } } }), dataDir };
   const probes = methods.map((method) => create(ProbeSchema, { endpoint: 'rpc', method }));
   return cometbftReader({ component, siblings: [], probes });
 }
@@ -193,3 +196,20 @@ it('recognises CometBFT behind an rpc endpoint that no probe uses, and leaves ot
   await follow(other)();
   expect([other?.unit, near.requests.length]).toEqual([null, 1]);
 });
+
+it.each([
+  ['other 1', '', true],
+  ['nobody', '', false],
+  ['other 1', 'priv_validator_laddr = "tcp://signer:1"', false],
+])(
+  'a node without power that has the key of %s on disk, with the config %j, ignores a key: %s',
+  async (name, config, ignores) => {
+    const home = await mkdtemp(join(tmpdir(), 'ignored-key-'));
+    onTestFinished(() => rm(home, { recursive: true }));
+    await mkdir(join(home, 'config'));
+    await writeFile(join(home, 'config/config.toml'), config);
+    await writeFile(join(home, 'config/priv_validator_key.json'), JSON.stringify({ address: addressOf(name) }));
+    const { ignoredKey } = await follow(readerOf(['abci_info'], server.url, home))('----');
+    expect(ignoredKey).toBe(ignores ? addressOf(name) : undefined);
+  },
+);

@@ -8,7 +8,8 @@ import { type CallResult, NodeFailure, SdkNode } from '../../governance/sdk-node
 import type { Endpoint } from '../../probes/json-request.ts';
 import type { RunningProcess, SigningReader, SigningReading, SigningSource, TurnLog } from '../signing-reader.ts';
 import { CommitMarks } from './commit-marks.ts';
-import { isLocalKey } from './local-key.ts';
+import { isLocalKey, liveKeySource, readKeyFile } from './local-key.ts';
+import { validatorAddresses } from './rival-keys.ts';
 import { SlashingState } from './slashing-state.ts';
 import { VotingPower } from './voting-power.ts';
 
@@ -38,6 +39,8 @@ interface Validator {
   readonly power: VotingPower;
   readonly isLocal: Promise<boolean | null>;
   approach: Approach | null;
+  /** Empty if there is none; absent until that is known. */
+  ignoredKey?: string;
 }
 
 /**
@@ -108,15 +111,25 @@ class CometbftReader implements SigningReader {
       // Voting power shows that it is active, so only the number of missable blocks is lost.
       .catch((error): SigningReading => (status.hasPower ? { standing: 'active' } : failed(error)));
     const power = await validator.power.read(status);
+    if (isLocal === false && !status.hasPower) validator.ignoredKey ??= await this.#stakedKeyInFile(process, address);
     const isClosingIn = at < validator.approach.closingUntil && turns.turns.endsWith(MARKS.missed);
     return {
       ...identity,
       ...(power && { power }),
+      ...(validator.ignoredKey && { ignoredKey: validator.ignoredKey }),
       ...this.#headDelay(at - status.blockTimeMs),
       ...(!isClosingIn && { currentTurn: latest + 1 }),
       ...standing,
       ...unread,
     };
+  }
+
+  /** A standby that has taken over on a release which loses keys has never signed, so nothing else shows its loss. */
+  async #stakedKeyInFile({ pid }: RunningProcess, loaded: string): Promise<string> {
+    const source = await liveKeySource(pid, this.#dataDir);
+    const file = source && (await readKeyFile(source));
+    if (file === null || file === 'remote' || file.address === loaded) return '';
+    return (await validatorAddresses(this.#node)).includes(file.address) ? file.address : '';
   }
 
   #headDelay(ageMs: number): SigningReading {

@@ -108,16 +108,21 @@ export class RivalKeys {
 
   async #validators(): Promise<string[]> {
     const endpoint = this.#component.probes.endpoint('rpc');
-    const addresses: string[] = [];
-    for (let page = 1; endpoint !== null && page <= MAX_PAGES; page++) {
-      const query = { page: `${page}`, per_page: `${PAGE}` };
-      const result = asRecord(await new SdkNode(endpoint).call('validators', query, timeoutSignal(ANSWER_MS)));
-      const listed = Array.isArray(result?.validators) ? result.validators : [];
-      addresses.push(...listed.flatMap((entry) => asText(asRecord(entry)?.address) ?? []));
-      if (!(page * PAGE < Number(result?.total))) break;
-    }
-    return addresses;
+    return endpoint === null ? [] : validatorAddresses(new SdkNode(endpoint));
   }
+}
+
+/** The addresses of the chain's active validators. */
+export async function validatorAddresses(node: SdkNode): Promise<string[]> {
+  const addresses: string[] = [];
+  for (let page = 1; page <= MAX_PAGES; page++) {
+    const query = { page: `${page}`, per_page: `${PAGE}` };
+    const result = asRecord(await node.call('validators', query, timeoutSignal(ANSWER_MS)));
+    const listed = Array.isArray(result?.validators) ? result.validators : [];
+    addresses.push(...listed.flatMap((entry) => asText(asRecord(entry)?.address) ?? []));
+    if (!(page * PAGE < Number(result?.total))) break;
+  }
+  return addresses;
 }
 
 /** A default home depends on the user. The node opens its databases there first, long before it signs. */

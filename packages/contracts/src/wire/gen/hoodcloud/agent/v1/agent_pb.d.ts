@@ -1551,6 +1551,13 @@ export declare type SigningReport = Message<"hoodcloud.agent.v1.SigningReport"> 
    * @generated from field: uint32 head_delay_seconds = 71;
    */
   headDelaySeconds: number;
+
+  /**
+   * Only on CometBFT: an active validator's address that was in the key file when the node started with another key.
+   *
+   * @generated from field: string ignored_key = 72;
+   */
+  ignoredKey: string;
 };
 
 /**

@@ -27,16 +27,16 @@ interface Candidate {
   readonly checksum: string;
 }
 
-/** Completes the undo of a sentry that has cut validators off, by restarting those that do not return by themselves. */
-export function reconnectValidators(db: Database, chains: SettingsSource): Reconciler {
+/** Completes the undo of a sentry that has cut a validator off, by restarting the nodes that do not return by themselves. */
+export function reconnectNodes(db: Database, chains: SettingsSource): Reconciler {
   return {
-    name: 'reconnect-validators',
+    name: 'reconnect-nodes',
     intervalMs: 3_000,
     run: async (now) => {
       for (const one of await loadCandidates(db)) {
         const nodes = await loadConditions(db, now, isAmong([one.nodeId, one.sentryId]));
-        const [validator, sentry] = [nodes.get(one.nodeId), nodes.get(one.sentryId)];
-        if (!validator || !sentry || !needsReconnect(validator, sentry.conditions, one.restoredAt.getTime())) continue;
+        const [node, sentry] = [nodes.get(one.nodeId), nodes.get(one.sentryId)];
+        if (!node || !sentry || !needsReconnect(node, sentry.conditions, one.restoredAt.getTime())) continue;
         await requestRestart(db, chains, one, sentry.name);
         return 1;
       }
@@ -73,7 +73,7 @@ async function requestRestart(
   });
 }
 
-/** The validators that signed until a restored sentry's upgrade, have not since, and that nobody else is working on. */
+/** The nodes that got blocks until a restored sentry's upgrade, have not since, and that nobody else is working on. */
 async function loadCandidates(db: Db): Promise<Candidate[]> {
   const recently = sql`now() - make_interval(secs => ${RECONNECT_WITHIN_MS / 1000})`;
   const { rows } = await sql<Candidate>`
@@ -87,7 +87,7 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
       join node_components c on c.node_id = n.id and c.binary_name = v.binary_name
      where v.ended_at > ${recently} and 'validator_cut_off' in (v.reasons -> 0 ->> 'code', v.watch_reason ->> 'code')
        and (rn.status = 'rolled_back' or rn.status = 'failed' and rn.upgrade_phase = 'ROLLED_BACK')
-       and n.signed_at between greatest(${recently}, v.since - interval '2 minutes') and rn.ended_at
+       and n.height_grew_at between greatest(${recently}, v.since - interval '2 minutes') and rn.ended_at
        and c.main_pid > 0 and not coalesce(abs(c.halt_height - n.height) <= 1, false)
        and n.state <> 'maintenance' and n.quarantined_at is null and n.removed_at is null
        and not exists (select from node_holds h

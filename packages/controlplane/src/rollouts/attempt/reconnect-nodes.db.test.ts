@@ -4,7 +4,7 @@ import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HealthFixture } from '../../testing/health/health-fixture.ts';
 import { reportingNode, signs } from '../../testing/health/reporting-node.ts';
-import { reconnectValidators } from './reconnect-validators.ts';
+import { reconnectNodes } from './reconnect-nodes.ts';
 
 let fixture: HealthFixture;
 beforeAll(async () => {
@@ -23,14 +23,14 @@ async function restartsAfter(change) {
   await sentry.report({});
   await validator.report(signs('SS'));
   const signing = sql`signing || '{"status": "not_signing", "cause": "it gets no new blocks, and its chain is 20 ahead"}'`;
-  await validator.set({ signing, signed_at: ago(90) });
+  await validator.set({ signing, height_grew_at: ago(90) });
   const { id, rollout_node_id } = await fixture.validationRow(await fixture.validation(sentry.nodeId));
   const check = (values) => db.updateTable('health_validations').set(values).where('id', '=', id).execute();
   const row = (values) => db.updateTable('rollout_nodes').set(values).where('id', '=', rollout_node_id).execute();
   await check({ status: 'failed', since: ago(80), ended_at: ago(40), reasons: '[{"code": "validator_cut_off"}]' });
   await row({ status: 'failed', upgrade_phase: 'ROLLED_BACK', ended_at: ago(20) });
   await change({ sentry, validator, check, row, db });
-  for (const _ of [1, 2]) await reconnectValidators(db, chains).run(new Date());
+  for (const _ of [1, 2]) await reconnectNodes(db, chains).run(new Date());
   const sent = await db
     .selectFrom('agent_commands')
     .select('payload')
@@ -49,9 +49,9 @@ it.each(
   Object.entries({
     'it signs again': ({ validator }) => validator.report(signs('SSSSSS')),
     'it was stopped': ({ validator }) => validator.report({ ...signs('SS'), active: false, mainPid: 0 }),
-    'it was silent before the upgrade': ({ validator }) => validator.set({ signed_at: ago(400) }),
+    'it was silent before the upgrade': ({ validator }) => validator.set({ height_grew_at: ago(400) }),
     'it has been silent for long': ({ validator, check }) =>
-      Promise.all([validator.set({ signed_at: ago(700) }), check({ since: ago(690) })]),
+      Promise.all([validator.set({ height_grew_at: ago(700) }), check({ since: ago(690) })]),
     'it is being upgraded': ({ validator }) => validator.set({ state: 'maintenance', maintenance_owner: randomUUID() }),
     'it is held': ({ validator, db }) =>
       db
@@ -65,4 +65,10 @@ it.each(
   }),
 )('leaves the validator alone if %s', async (_, change) => {
   expect(await restartsAfter(change)).toEqual([]);
+});
+
+it('restarts a standby behind the same sentry too', async () => {
+  expect(
+    await restartsAfter(({ validator }) => validator.set({ signing: null, sync_status: 'stalled', height: 1 })),
+  ).toHaveLength(1);
 });
