@@ -73,11 +73,11 @@ export async function writeDecision(db: Db, rolloutId: string, decision: object,
     .execute();
 }
 
-/** Replaces the values in the status reason, without a change of status. */
-export async function writeReasonParams(db: Db, rolloutId: string, params: Reason['params']): Promise<void> {
+/** Replaces the status reason, without a change of status. */
+export async function writeReason(db: Db, rolloutId: string, { code, params }: Reason): Promise<void> {
   await db
     .updateTable('rollouts')
-    .set({ status_reason_params: json(params) })
+    .set({ status_reason: code, status_reason_params: json(params) })
     .where('id', '=', rolloutId)
     .execute();
 }
