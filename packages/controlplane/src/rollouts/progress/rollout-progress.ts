@@ -2,7 +2,7 @@ import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { acceptsLateNodes } from '@hoodcloud/domain/rollout/batching/batch-plan';
 import { gatherTimeMs, nextWaveMs } from '@hoodcloud/domain/rollout/batching/wave';
-import { controlReason } from '@hoodcloud/domain/rollout/decide/active-pause';
+import { controlReason, isNewPause } from '@hoodcloud/domain/rollout/decide/active-pause';
 import { startsTogether } from '@hoodcloud/domain/rollout/decide/attempt-start';
 import { decideNext } from '@hoodcloud/domain/rollout/decide/decide-next';
 import { SUMMARIES } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
@@ -25,7 +25,14 @@ import { nameNodesOf } from '../store/name-nodes.ts';
 import { offerNodes } from '../store/node-rows.ts';
 import { recountRollout } from '../store/recount-rollout.ts';
 import { requestRollbacks } from '../store/request-rollbacks.ts';
-import { isFollower, lockRollout, type RolloutRow, writeDecision, writeReason } from '../store/rollout-row.ts';
+import {
+  isFollower,
+  lockRollout,
+  pauseAgain,
+  type RolloutRow,
+  writeDecision,
+  writeReasonParams,
+} from '../store/rollout-row.ts';
 import { transitionRollout } from '../store/rollout-transition.ts';
 import { storeSignalledControls } from '../store/signalled-controls.ts';
 import { offerTakeovers } from '../store/takeovers.ts';
@@ -110,9 +117,8 @@ async function snapshotOf(tx: Db, rolloutId: string, chains: ChainFiles, now: nu
 
 /** Writes the decision's status if it differs from the row's. `FinalizeRollout` writes terminal statuses. */
 async function applyStatus(db: Db, rollout: RolloutRow, decision: RolloutDecision, snapshot: RolloutSnapshot) {
-  // One pause can follow another at once, as when a stalled check fails.
-  if (decision.kind === 'pause' && rollout.status === 'paused' && decision.reason.code !== rollout.status_reason)
-    return writeReason(db, rollout.id, decision.reason);
+  if (decision.kind === 'pause' && isNewPause(snapshot, decision.reason))
+    return pauseAgain(db, rollout.id, decision.reason);
   if (decision.kind === 'finish' || decision.kind === 'roll_back' || decision.status === rollout.status) return;
   const why = decision.kind === 'pause' ? decision.reason : reasonToRun(rollout, snapshot);
   await transitionRollout(db, {
@@ -128,7 +134,7 @@ async function applyStatus(db: Db, rollout: RolloutRow, decision: RolloutDecisio
 async function updateSummary(db: Db, rollout: RolloutRow, { code, params }: Reason): Promise<void> {
   const isSummary = SUMMARIES[code] !== undefined || code === 'canceled_by_operator';
   if (!isSummary || rollout.status_reason !== code) return;
-  await writeReason(db, rollout.id, { code, params });
+  await writeReasonParams(db, rollout.id, params);
 }
 
 /** Attributes the start or resume of a rollout to the latest control that could have caused it. */

@@ -73,11 +73,20 @@ export async function writeDecision(db: Db, rolloutId: string, decision: object,
     .execute();
 }
 
-/** Replaces the status reason, without a change of status. */
-export async function writeReason(db: Db, rolloutId: string, { code, params }: Reason): Promise<void> {
+/** Replaces the values in the status reason, without a change of status. */
+export async function writeReasonParams(db: Db, rolloutId: string, params: Reason['params']): Promise<void> {
   await db
     .updateTable('rollouts')
-    .set({ status_reason: code, status_reason_params: json(params) })
+    .set({ status_reason_params: json(params) })
+    .where('id', '=', rolloutId)
+    .execute();
+}
+
+/** Begins a new pause in a rollout that is paused. No earlier resume lifts it. */
+export async function pauseAgain(db: Db, rolloutId: string, { code, params }: Reason): Promise<void> {
+  await db
+    .updateTable('rollouts')
+    .set({ status_reason: code, status_reason_params: json(params), status_changed_at: sql<Date>`clock_timestamp()` })
     .where('id', '=', rolloutId)
     .execute();
 }

@@ -66,3 +66,12 @@ export function activePause(context: DecisionContext): Reason | null {
   if (context.snapshot.rollout.status !== 'paused' || isLifted(context)) return null;
   return reasonAgain(context);
 }
+
+/**
+ * Whether one pause follows another without a run between them: a stalled check has failed, or a resume has met the same
+ * obstacle. That resume must not take effect later, when its sender has been told that the rollout waits for them.
+ */
+export function isNewPause({ rollout, controls }: DecisionContext['snapshot'], { code }: Reason): boolean {
+  const wasResumed = controls.some(({ kind, createdAt }) => kind === 'resume' && createdAt >= rollout.statusChangedAt);
+  return rollout.status === 'paused' && (wasResumed || code !== rollout.statusReason);
+}
