@@ -8,6 +8,7 @@ import { metricsOf, reportingNode, signs } from '../testing/health/reporting-nod
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { missedTurns } from './missed-turns.ts';
 import { recordBaselines } from './record-baselines.ts';
+import { upgradeWatch } from './upgrade-watch.ts';
 
 let fixture: HealthFixture;
 beforeAll(async () => {
@@ -197,4 +198,27 @@ it('a standby that ignores the validator key in its key file pages, until it sig
   expect(await node.incidents()).toMatchObject([{ summary: expect.stringContaining('with AA in its key file') }]);
   await node.report(signs('SSS'));
   expect(await node.incidents()).toEqual([]);
+});
+
+it('a release is not blamed for trouble in a halt that an unchanged node sees too, nor right after it', async () => {
+  const [node, unchanged] = [await aNode({ chain: 'halt' }), await aNode({ chain: 'halt' })];
+  await unchanged.report({});
+  const { id } = await passedCheck(node);
+  await node.report({ metrics: metricsOf({ height: 0 }) });
+  await sql`update node_heartbeats set received_at = received_at - interval '2 minutes'`.execute(fixture.db);
+  await sql`update health_validations set ended_at = ended_at - interval '2 minutes' where id = ${id}`.execute(
+    fixture.db,
+  );
+  const watch = upgradeWatch(fixture.services, new ChainEvaluators(async () => chainHealth(), fixture.services.log));
+  for (const stillMs of [120_000, 0]) {
+    await node.report({ metrics: metricsOf({ height: 0 }) });
+    await fixture.db
+      .updateTable('chain_heights')
+      .set({ grew_at: new Date(Date.now() - stillMs) })
+      .where('chain_profile_id', '=', 'halt')
+      .execute();
+    await watch.run(new Date());
+    expect((await fixture.validationRow(id)).regressed_at).toBeNull();
+  }
+  expect((await fixture.validationRow(id)).watch_reason.params.rule).toContain('metrics.height');
 });

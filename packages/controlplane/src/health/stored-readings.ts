@@ -85,6 +85,7 @@ export function toReading({ received_at, session_id, report, judged }: StoredRea
     runtimeHealth: RUNTIME_HEALTHS[report.runtime_health ?? ''] ?? null,
     startPeriodMs: report.start_period_ms ?? 0,
     otherInstances: report.other_instances ?? [],
+    ...(own.unmet && { unmetRules: own.unmet }),
     unprobed: own.unprobed !== undefined,
     network: report.network?.slice(0, 100) || null,
     signing: judged.signing ?? null,

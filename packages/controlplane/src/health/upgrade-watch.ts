@@ -1,3 +1,4 @@
+import { isHalted } from '@hoodcloud/domain/health/chain-height';
 import type { Bystander } from '@hoodcloud/domain/health/health-input';
 import { TROUBLES, type Trouble, type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
 import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
@@ -49,6 +50,8 @@ interface Suspect {
 export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEvaluators): Reconciler {
   let ranAt = 0;
   let sweptAt = 0;
+  /** By check. A node needs time to recover from what it was excused for, so its trouble counts afresh from then. */
+  const excusedAt = new Map<string, number>();
   return {
     name: 'upgrade-watch',
     intervalMs: 1_000,
@@ -58,11 +61,12 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
       if (sweeps) {
         await db.transaction().execute((tx) => sweep(tx, at));
         sweptAt = now;
+        for (const [id, time] of excusedAt) if (now - time > READINGS_MS) excusedAt.delete(id);
       }
       const suspects = await loadSuspects(db, at, new Date(sweeps ? 0 : ranAt - OVERLAP_MS));
       ranAt = now;
       if (suspects.size === 0) return 0;
-      const sharedBy = new Map<string, { shared: Trouble[]; bystanders: Bystander[]; areSentriesDown: boolean }>();
+      const sharedBy = new Map<string, Unchanged & { bystanders: Bystander[]; areSentriesDown: boolean }>();
       let changed = 0;
       const chosen = sql`id = any(${[...suspects.keys()]}::uuid[])`;
       for await (const check of loadValidations(db, chosen, sql`${new Date(now - READINGS_MS)}`)) {
@@ -70,7 +74,7 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
         const chain = await evaluators.of(check.chainProfileId);
         if (!suspect) continue;
         const others = sharedBy.get(check.rolloutId) ?? {
-          shared: await sharedTrouble(db, check, at),
+          ...(await unchangedNodes(db, check, at)),
           bystanders: await loadBystanders(db, check, at),
           areSentriesDown: await areSentriesDown(db, check.chainProfileId),
         };
@@ -78,11 +82,14 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
         const input = inputOf(check, chain, { now, peers: null, silenceCountsFrom: 0 });
         const { passedAt, crashed, wasForced, isLatest } = suspect;
         const isBehindSentries = check.nodeType === VALIDATOR || check.baseline.signing?.isValidator;
-        const isCutOff = isBehindSentries && others.areSentriesDown;
+        const isExcused =
+          (isBehindSentries && others.areSentriesDown) || (others.hasWitness && isHalted(input.chain, now));
+        if (isExcused) excusedAt.set(check.id, now);
         const verdict = watchUpgrade({
           ...input,
           ...others,
-          ...(isCutOff && { shared: TROUBLES }),
+          ...(isExcused && { shared: TROUBLES }),
+          excusedAt: excusedAt.get(check.id) ?? 0,
           passedAt,
           crashed,
           isLatest,
@@ -124,19 +131,24 @@ async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<st
   return new Map(rows.map((row) => [row.id, row]));
 }
 
-/**
- * The trouble that most of the chain's unchanged nodes have too. One of them is not enough, because a single node that
- * is always behind would excuse every release.
- */
-async function sharedTrouble(db: Db, { rolloutId, chainProfileId }: OpenValidation, now: Date): Promise<Trouble[]> {
-  const { rows } = await sql<Record<Trouble, boolean>>`
+/** What the nodes show that a rollout has not changed. */
+interface Unchanged {
+  /** The trouble that most of them have. One is not enough, because a node that is always behind would excuse every release. */
+  readonly shared: readonly Trouble[];
+  /** One of them answers. Otherwise a release that stalls every node would pass for a halt of the chain. */
+  readonly hasWitness: boolean;
+}
+
+async function unchangedNodes(db: Db, { rolloutId, chainProfileId }: OpenValidation, now: Date): Promise<Unchanged> {
+  const { rows } = await sql<Record<Trouble | 'witness', boolean>>`
     select count(*) filter (where n.signing ->> 'status' = 'not_signing')
              > greatest(1, count(*) filter (where n.signing ->> 'status' = 'signing')) as signing,
            count(*) filter (where n.sync_status in ('syncing', 'stalled')) > greatest(1, count(*) / 2) as lag,
-           count(*) filter (where n.application_health = 'degraded') > greatest(1, count(*) / 2) as health
+           count(*) filter (where n.application_health = 'degraded') > greatest(1, count(*) / 2) as health,
+           bool_or(n.application_health in ('ok', 'degraded')) as witness
       from nodes n
      where n.chain_profile_id = ${chainProfileId} and ${onlineAt(now)} and ${isUnchanged(rolloutId)}`.execute(db);
-  return TROUBLES.filter((trouble) => rows[0]?.[trouble]);
+  return { shared: TROUBLES.filter((trouble) => rows[0]?.[trouble]), hasWitness: rows[0]?.witness === true };
 }
 
 /** Whether the chain has sentries and all of them are down, which no release on a validator has caused. */

@@ -45,7 +45,8 @@ const OWN_CRITERIA = {
   regressed: {
     fails: ({ applicationHealth }, { baseline, policy }) =>
       applicationHealth === 'degraded' && baseline?.healthy === true && !policy.toleratesDegraded,
-    reasonOf: () => reason('health_regressed'),
+    reasonOf: ({ unmetRules }) =>
+      reason('health_regressed', unmetRules ? { rule: `Not met: ${unmetRules.join('; and ')}.` } : {}),
   },
   runtime_check: {
     fails: ({ runtimeHealth }, { baseline }) => runtimeHealth === 'unhealthy' && baseline?.runtimeHealthy !== false,

@@ -44,6 +44,8 @@ export interface HealthReading {
   readonly startPeriodMs?: number;
   /** Further instances of the component that are running. */
   readonly otherInstances?: readonly string[];
+  /** The health rules that are false, with the values that they read. */
+  readonly unmetRules?: readonly string[];
   /** Other components of the node that are not running. */
   readonly othersDown?: readonly string[];
   /** Other components whose own probe shows them healthy. */

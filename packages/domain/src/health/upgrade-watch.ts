@@ -21,6 +21,8 @@ const WATCHED: readonly HealthCriterionName[] = ['regressed', 'probe', 'applicat
 export interface WatchInput extends HealthInput {
   /** When the health check passed. The readings may begin before that. */
   readonly passedAt: number;
+  /** When its trouble last had another cause, such as a halt of its chain. */
+  readonly excusedAt?: number;
   /** The node's components that have crashed since. */
   readonly crashed: readonly string[];
   /** Its rollout has further nodes to change and has started none since, so it answers for the chain's validators. */
@@ -62,7 +64,7 @@ function beganByHand(readings: readonly HealthReading[], input: WatchInput): boo
 }
 
 function bySymptoms(readings: readonly HealthReading[], input: WatchInput): WatchVerdict {
-  const { crashed, now, policy, passedAt } = input;
+  const { crashed, now, policy, passedAt, excusedAt = 0 } = input;
   if (crashed.length > 0)
     return { kind: 'regressed', reason: reason('crashed_after_check', { binary: crashed.join(', ') }) };
   const last = readings.at(-1);
@@ -71,7 +73,7 @@ function bySymptoms(readings: readonly HealthReading[], input: WatchInput): Watc
   const troubles = TROUBLES.filter((trouble) => !input.shared.includes(trouble));
   const verdicts = troubles.flatMap((trouble): WatchVerdict[] => {
     const found = readings.map((one) =>
-      one.receivedAt > passedAt && hasMainProcess(one) ? FINDERS[trouble](one, input) : null,
+      one.receivedAt > Math.max(passedAt, excusedAt) && hasMainProcess(one) ? FINDERS[trouble](one, input) : null,
     );
     // One good reading does not end the trouble, or a node that keeps falling behind would never be caught.
     const goodUntil = found.findLastIndex((why, index) => why === null && !found[index - 1]);

@@ -51,7 +51,7 @@ export const HEALTH_REASONS = {
   probe_failed: { severity: 'warning', sentence: 'The probe failed: {cause}.' },
   health_regressed: {
     severity: 'warning',
-    sentence: 'The node was healthy before the upgrade and is not now (healthy_expression).',
+    sentence: 'The node was healthy before the upgrade and is not now (healthy_expression).{rule?}',
   },
   container_unhealthy: { severity: 'warning', sentence: "The container's own health check fails." },
   other_component_down: {
