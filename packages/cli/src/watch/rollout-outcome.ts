@@ -77,7 +77,9 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
   if (longest === 0 || stopped.some((node) => node.status === 'failed' && node.upgrade_phase !== 'ROLLED_BACK'))
     return '';
   const counted = stopped.flatMap(({ missed }) => missed ?? []);
-  const time = `Longest time from stop to process start: ${downtimeText(longest)}.`;
+  // The new release may have run for most of that time.
+  const wasUndone = stopped.some(({ status, downtime_ms }) => status === 'failed' && downtime_ms === longest);
+  const time = `Longest time from stop to ${wasUndone ? 'the start of the restored release' : 'process start'}: ${downtimeText(longest)}.`;
   if (counted[0] === undefined) return time;
   const { unit } = counted[0];
   const count = counted.reduce((sum, one) => sum + one.count, 0);

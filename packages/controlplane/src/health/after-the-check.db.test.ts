@@ -222,3 +222,30 @@ it('a release is not blamed for trouble in a halt that an unchanged node sees to
   }
   expect((await fixture.validationRow(id)).watch_reason.params.rule).toContain('metrics.height');
 });
+
+it("a validator that a later sentry upgrade cuts off gets one page, which names the sentry's rollout", async () => {
+  const { db } = fixture;
+  const [node, sentry] = [await aNode({ chain: 'later' }), await aNode({ chain: 'later' })];
+  await node.set({ node_type: 'validator' });
+  await sentry.set({ node_type: 'sentry' });
+  await node.report(signs('SS'));
+  const checks = [await passedCheck(node), await fixture.validationRow(await fixture.validation(sentry.nodeId))];
+  const cutOff = { ...signs('SSMMMMM'), metrics: metricsOf({ height: 0 }) };
+  await node.report(cutOff);
+  await sql`update node_heartbeats set received_at = received_at - interval '2 minutes'`.execute(db);
+  await sql`update health_validations set ended_at = ended_at - interval '2 minutes' where id = ${checks[0].id}`.execute(
+    db,
+  );
+  for (const [index, { rollout_id, rollout_node_id }] of checks.entries()) {
+    const times = index ? { started_at: NOW } : { ended_at: new Date(Date.now() - 120_000) };
+    await db.updateTable('rollouts').set({ chain_profile_id: 'later' }).where('id', '=', rollout_id).execute();
+    await db
+      .updateTable('rollout_nodes')
+      .set({ attempt_count: 1, ...times })
+      .where('id', '=', rollout_node_id)
+      .execute();
+  }
+  await node.report(cutOff);
+  await node.watch();
+  expect(await node.incidents()).toMatchObject([{ summary: expect.stringContaining(checks[1].rollout_id) }]);
+});

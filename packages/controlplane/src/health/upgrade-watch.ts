@@ -1,7 +1,6 @@
-import { isHalted } from '@hoodcloud/domain/health/chain-height';
-import type { Bystander } from '@hoodcloud/domain/health/health-input';
-import { TROUBLES, type Trouble, type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
-import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
+import { excusedUntil } from '@hoodcloud/domain/health/other-causes';
+import { type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
+import { VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { messageOf, type ReasonCode, reason } from '@hoodcloud/domain/reasons/reasons';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
@@ -10,13 +9,12 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { endCatchUps } from '../health-checks/check-results.ts';
 import { endWatches, HAS_LATER_ATTEMPT, noteWatch } from '../health-checks/watches.ts';
 import { openIncident } from '../incidents/open-incident.ts';
-import { onlineAt } from '../nodes/liveness.ts';
 import { mayBeUnwell } from '../nodes/node-conditions.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
-import { isUnchanged, loadBystanders } from './load-witnesses.ts';
 import { loadValidations, type OpenValidation } from './open-validations.ts';
 import { inputOf, kindOf } from './validation-input.ts';
+import { loadSurroundings, type WatchSurroundings } from './watch-surroundings.ts';
 
 const ACTOR = 'system:upgrade-watch';
 /** Several times the longest that trouble must last. */
@@ -66,33 +64,28 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
       const suspects = await loadSuspects(db, at, new Date(sweeps ? 0 : ranAt - OVERLAP_MS));
       ranAt = now;
       if (suspects.size === 0) return 0;
-      const sharedBy = new Map<string, Unchanged & { bystanders: Bystander[]; areSentriesDown: boolean }>();
+      const sharedBy = new Map<string, WatchSurroundings>();
       let changed = 0;
       const chosen = sql`id = any(${[...suspects.keys()]}::uuid[])`;
       for await (const check of loadValidations(db, chosen, sql`${new Date(now - READINGS_MS)}`)) {
         const suspect = suspects.get(check.id);
         const chain = await evaluators.of(check.chainProfileId);
         if (!suspect) continue;
-        const others = sharedBy.get(check.rolloutId) ?? {
-          ...(await unchangedNodes(db, check, at)),
-          bystanders: await loadBystanders(db, check, at),
-          areSentriesDown: await areSentriesDown(db, check.chainProfileId),
-        };
+        const others = sharedBy.get(check.rolloutId) ?? (await loadSurroundings(db, check, at));
         sharedBy.set(check.rolloutId, others);
-        const input = inputOf(check, chain, { now, peers: null, silenceCountsFrom: 0 });
         const { passedAt, crashed, wasForced, isLatest } = suspect;
-        const isBehindSentries = check.nodeType === VALIDATOR || check.baseline.signing?.isValidator;
-        const isExcused =
-          (isBehindSentries && others.areSentriesDown) || (others.hasWitness && isHalted(input.chain, now));
-        if (isExcused) excusedAt.set(check.id, now);
-        const verdict = watchUpgrade({
-          ...input,
+        const input = {
+          ...inputOf(check, chain, { now, peers: null, silenceCountsFrom: 0 }),
           ...others,
-          ...(isExcused && { shared: TROUBLES }),
-          excusedAt: excusedAt.get(check.id) ?? 0,
           passedAt,
           crashed,
           isLatest,
+        };
+        const until = excusedUntil(input, check.nodeType === VALIDATOR || check.baseline.signing?.isValidator === true);
+        if (until !== null) excusedAt.set(check.id, until);
+        const verdict = watchUpgrade({
+          ...input,
+          excusedAt: excusedAt.get(check.id) ?? 0,
           ...(wasForced && { readings: [] }),
         });
         if (await record(db, check, suspect, verdict)) changed += 1;
@@ -129,34 +122,6 @@ async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<st
               c.crashed is not null or ${mayBeUnwell(now)} or rn.id in (table latest)))
        and not ${HAS_LATER_ATTEMPT}`.execute(db);
   return new Map(rows.map((row) => [row.id, row]));
-}
-
-/** What the nodes show that a rollout has not changed. */
-interface Unchanged {
-  /** The trouble that most of them have. One is not enough, because a node that is always behind would excuse every release. */
-  readonly shared: readonly Trouble[];
-  /** One of them answers. Otherwise a release that stalls every node would pass for a halt of the chain. */
-  readonly hasWitness: boolean;
-}
-
-async function unchangedNodes(db: Db, { rolloutId, chainProfileId }: OpenValidation, now: Date): Promise<Unchanged> {
-  const { rows } = await sql<Record<Trouble | 'witness', boolean>>`
-    select count(*) filter (where n.signing ->> 'status' = 'not_signing')
-             > greatest(1, count(*) filter (where n.signing ->> 'status' = 'signing')) as signing,
-           count(*) filter (where n.sync_status in ('syncing', 'stalled')) > greatest(1, count(*) / 2) as lag,
-           count(*) filter (where n.application_health = 'degraded') > greatest(1, count(*) / 2) as health,
-           bool_or(n.application_health in ('ok', 'degraded')) as witness
-      from nodes n
-     where n.chain_profile_id = ${chainProfileId} and ${onlineAt(now)} and ${isUnchanged(rolloutId)}`.execute(db);
-  return { shared: TROUBLES.filter((trouble) => rows[0]?.[trouble]), hasWitness: rows[0]?.witness === true };
-}
-
-/** Whether the chain has sentries and all of them are down, which no release on a validator has caused. */
-async function areSentriesDown(db: Db, chain: string): Promise<boolean> {
-  const { rows } = await sql<{ down: boolean | null }>`
-    select bool_and(state = 'down') as down from nodes
-     where chain_profile_id = ${chain} and node_type = ${SENTRY} and removed_at is null`.execute(db);
-  return rows[0]?.down === true;
 }
 
 function record(db: Database, check: OpenValidation, suspect: Suspect, verdict: WatchVerdict): Promise<boolean> {

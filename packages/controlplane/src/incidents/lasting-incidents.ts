@@ -1,3 +1,4 @@
+import { SENTRY } from '@hoodcloud/domain/node/node-types';
 import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { IncidentsTable } from '../db/generated/tables.ts';
@@ -145,14 +146,16 @@ function textOf(
   };
 }
 
-/** A sentence about the last change within an hour: of the node itself, or else of its chain. */
+/** A sentence about the last change within an hour: of the node itself or a sentry, or else of its chain. */
 async function rolloutBefore(db: Db, { nodeId = null, chain }: Finding): Promise<string | undefined> {
   const { rows } = await sql<{ id: string; version: string; node: string }>`
-    select o.id, o.target_version as version, (select name from nodes where id = rn.node_id) as node
-      from rollouts o join rollout_nodes rn on rn.rollout_id = o.id
+    select o.id, o.target_version as version, n.name as node
+      from rollouts o join rollout_nodes rn on rn.rollout_id = o.id join nodes n on n.id = rn.node_id
      where o.chain_profile_id = coalesce(${chain ?? null}, (select chain_profile_id from nodes where id = ${nodeId}))
        and coalesce(o.ended_at, now()) > now() - interval '1 hour'
        and rn.attempt_count > 0 and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
-     order by rn.node_id = ${nodeId} desc, rn.ended_at desc limit 1`.execute(db);
+     order by (n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true desc, rn.ended_at desc limit 1`.execute(
+    db,
+  );
   return rows[0] && `Shortly before, rollout ${rows[0].id} (${rows[0].version}) worked on ${rows[0].node}.`;
 }
