@@ -46,8 +46,8 @@ export const trueWords: Property = {
     return (
       !hasCause &&
       !now.troubles.has(name) &&
-      now.sample.said?.rollout?.nodes[name] === 'failed' &&
-      'works, and counts as failed'
+      ['failed', 'regressed'].includes(now.sample.said?.rollout?.nodes[name] ?? '') &&
+      'works, and its release is blamed'
     );
   }),
   'called-unharmed': aboutNodes(
