@@ -245,6 +245,23 @@ longTest('the current component of a group is skipped, and the group is canceled
   expect(complaints).toEqual([]);
 });
 
+longTest('a completed group with a failed node is not shown as a plain success', async () => {
+  const { page } = tab;
+  const { groups, scene, answers } = await groupScene();
+  for (const name of ['execution', 'companion']) answers.set(name, DONE);
+  await order(page, 'Start', 'both clients before the fork');
+  await says(page, /The next component waits for these nodes to become healthy/);
+  for (const node of scene.nodes) await groups.heartbeat(node);
+  await groups.until(scene.groupId, 'completed');
+  await lab.db
+    .updateTable('rollouts')
+    .set({ succeeded_nodes: 0, failed_nodes: 1 })
+    .where('group_id', '=', scene.groupId)
+    .execute();
+  await page.reload();
+  await stands(page, 'completed with problems');
+});
+
 longTest('two people override a freeze from separate browsers, and the rollout continues', async () => {
   const { page, complaints } = tab;
   const { rolloutId, answer } = await scene('live-frozen', ['live-f'], { batch_size: 1 });

@@ -206,7 +206,10 @@ export function thresholdText(rollout: RolloutDetail): string {
 }
 
 /** Why a completed rollout has not succeeded; null if it has, or is not completed. */
-export function shortfallOf({ status, conditions }: RolloutView): ReasonView | null {
+export function shortfallOf({
+  status,
+  conditions,
+}: Pick<RolloutView, 'conditions'> & { readonly status: string | null }): ReasonView | null {
   const succeeded = conditions?.find(({ type }) => type === 'Succeeded');
   return status === 'completed' && succeeded?.status === 'false' ? succeeded.reason : null;
 }

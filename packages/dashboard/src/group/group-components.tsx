@@ -1,7 +1,7 @@
 import { pathOf } from '@hoodcloud/contracts/http/dashboard-paths';
 import { componentNodesText, readinessText, startRulesText } from '@hoodcloud/contracts/http/group-text';
 import type { ComponentProgress } from '@hoodcloud/contracts/http/rollout-groups';
-import { messagesOf } from '@hoodcloud/contracts/http/view-text';
+import { messagesOf, shortfallOf } from '@hoodcloud/contracts/http/view-text';
 import { Anchor, Group, Stack, Text } from '@mantine/core';
 import { Link } from 'react-router';
 import { localTimes } from '../api/local-time.ts';
@@ -63,7 +63,7 @@ function Component({ of }: { readonly of: ComponentProgress }) {
             ),
           ],
           ['Waiting', messagesOf(of.blocked_by)],
-          ['Reason', status !== 'running' && of.status_reason?.sentence],
+          ['Reason', status !== 'running' && (shortfallOf(of) ?? of.status_reason)?.sentence],
         ]}
       />
     </Stack>

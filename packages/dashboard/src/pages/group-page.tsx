@@ -1,5 +1,6 @@
 import { orderFact } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-groups';
+import { shortfallOf } from '@hoodcloud/contracts/http/view-text';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Group } from '@mantine/core';
 import { useParams } from 'react-router';
@@ -15,6 +16,7 @@ import { Why } from '../components/why.tsx';
 import { GroupComponents } from '../group/group-components.tsx';
 import { GroupControls } from '../group/group-controls.tsx';
 import { useGroup, useGroupStatus } from '../live/queries.ts';
+import { RolloutStatus } from '../rollout/rollout-status.tsx';
 
 /** One group: its status, reasons and components. */
 export function GroupPage() {
@@ -28,13 +30,18 @@ export function GroupPage() {
 
 function Whole({ group }: { readonly group: RolloutGroupDetail }) {
   const status = useGroupStatus(group.id, group.ended_at === null && group.rollouts.some(({ stage }) => stage));
+  const shortfall = group.rollouts.find(shortfallOf);
   return (
     <>
       <PageHead
         title={`${group.chain_profile_id}: ${group.component_order.map(({ binary_name }) => binary_name).join(', ')}`}
       >
         <Group gap="md">
-          <StatusMark status={group.status} />
+          {shortfall && group.status === 'completed' ? (
+            <RolloutStatus rollout={shortfall} />
+          ) : (
+            <StatusMark status={group.status} />
+          )}
           <GroupControls group={group} />
         </Group>
       </PageHead>
