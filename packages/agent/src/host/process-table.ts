@@ -99,6 +99,11 @@ export function threadedProcesses(pid: number): number[] {
   return [...familyOf(pid)].filter((one) => threadsOf(one).length > 1);
 }
 
+/** Whether the process is one of these, or a descendant of one. */
+export async function descendsFrom(pid: number, ancestors: readonly unknown[]): Promise<boolean> {
+  return ancestors.includes(pid) || (pid > 1 && descendsFrom((await readProcess(pid))?.parentPid ?? 0, ancestors));
+}
+
 function familyOf(pid: number): Set<number> {
   const family = new Set([pid]);
   for (const member of family) {

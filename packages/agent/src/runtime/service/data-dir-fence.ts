@@ -2,7 +2,14 @@ import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { nullOn } from '../../errors/agent-error.ts';
 import { programType } from '../../host/file-type.ts';
-import { allPids, executableOf, GONE_OR_FOREIGN, type ProcessIdentity, readProcess } from '../../host/process-table.ts';
+import {
+  allPids,
+  descendsFrom,
+  executableOf,
+  GONE_OR_FOREIGN,
+  type ProcessIdentity,
+  readProcess,
+} from '../../host/process-table.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
 import { RuntimeError } from '../contract/runtime-adapter.ts';
 import { interpretsRelease } from './running-release.ts';
@@ -31,9 +38,13 @@ export async function instancesOutside(files: NodeFiles, own: readonly ProcessId
   const folder = `${resolveLinks(files.dataDir)}/`;
   // A launcher that cannot be read may be a script, whose interpreter must be found too.
   const isScript = (await programType(files.installPath).catch(() => 'script')) === 'script';
+  const ownPids = own.map(({ pid }) => pid);
+  // The service may have forked since its processes were listed.
   const isInstance = async (pid: number) =>
-    (await runsNode(pid, names, isScript ? files.installPath : null)) && (await writesIn(pid, folder));
-  const known = new Set([process.pid, ...own.map(({ pid }) => pid)]);
+    (await runsNode(pid, names, isScript ? files.installPath : null)) &&
+    (await writesIn(pid, folder)) &&
+    !(await descendsFrom(pid, ownPids));
+  const known = new Set([process.pid, ...ownPids]);
   const pids = allPids();
   const found = await Promise.all(
     pids.filter((pid) => !known.has(pid)).map(async (pid) => ((await isInstance(pid)) ? readProcess(pid) : null)),

@@ -6,6 +6,7 @@ import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { readProcess } from '../../host/process-table.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
+import { instancesOutside } from './data-dir-fence.ts';
 import { SecondInstances } from './second-instances.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -64,6 +65,12 @@ it.each([
 it("nor are the node's workers and its other units", async () => {
   const units = [await run('start', `${DATABASE}; (echo; read line)`), await run('start', DATABASE)];
   expect(await new SecondInstances(files, 0).beside(units)).toEqual([]);
+});
+
+it('the fence does not count a worker that the node has forked since its processes were listed', async () => {
+  const node = await run('start', `${DATABASE}; (echo; read line)`);
+  expect(await instancesOutside(files, [node.nodeProcess])).toEqual([]);
+  expect(await instancesOutside(files, [])).toHaveLength(2);
 });
 
 longTest('heartbeats report a second instance', async () => {

@@ -4,9 +4,9 @@ import { nullOn } from '../../errors/agent-error.ts';
 import {
   ageMs,
   commandLineOf,
+  descendsFrom,
   GONE_OR_FOREIGN,
   type ProcessIdentity,
-  readProcess,
   stillAlive,
 } from '../../host/process-table.ts';
 import { resolveLinks } from '../../host/resolve-links.ts';
@@ -74,8 +74,4 @@ export class SecondInstances {
     );
     return found.flatMap((one) => (one === null ? [] : `${one.dev}:${one.ino}`));
   }
-}
-
-async function descendsFrom(pid: number, ancestors: readonly unknown[]): Promise<boolean> {
-  return ancestors.includes(pid) || (pid > 1 && descendsFrom((await readProcess(pid))?.parentPid ?? 0, ancestors));
 }
