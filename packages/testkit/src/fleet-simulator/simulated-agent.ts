@@ -37,6 +37,8 @@ export interface SimulatedIdentity {
   readonly heartbeatMs?: number;
 }
 
+const BLOCK_MS = 500;
+
 /** What all agents of a fleet share. */
 export interface SimulatedAgentParts {
   /** An agent tries them in turn, from one of its own on. */
@@ -45,7 +47,7 @@ export interface SimulatedAgentParts {
   readonly binaryName: string;
   /** `sha256:<hex>` that runs in the beginning. */
   readonly running: string;
-  /** Value of this metric grows by one with each heartbeat. */
+  /** Its value follows the clock, because a node does not fall behind while only its agent is disconnected. */
   readonly heightMetric: string;
   /** Null: as the gateway asks. */
   readonly heartbeatMs: number | null;
@@ -102,7 +104,6 @@ export class SimulatedAgent {
   #windowMs = 0;
   #turn: number;
   #running: string;
-  #height = 1;
   #stopped = false;
   #redialAtOnce = false;
   #redial: NodeJS.Timeout | undefined;
@@ -216,7 +217,6 @@ export class SimulatedAgent {
   }
 
   #heartbeat(everyMs: number, nextInMs = everyMs): void {
-    this.#height += 1;
     this.#session?.send({ case: 'heartbeat', value: { components: [this.#report()] } });
     this.#session?.ping(this.#parts.watch.roundTrip);
     this.#beat = setTimeout(() => this.#heartbeat(everyMs), nextInMs);
@@ -292,7 +292,7 @@ export class SimulatedAgent {
       mainPidStartedAt: 1000n,
       runningChecksum: this.#running,
       installedChecksum: this.#running,
-      metrics: [{ name: heightMetric, labels: {}, value: this.#height }],
+      metrics: [{ name: heightMetric, labels: {}, value: Math.ceil(performance.now() / BLOCK_MS) }],
     };
   }
 }
