@@ -38,8 +38,9 @@ describe.skipIf(!hostsAvailable())('a live chain that is swapped at a height', (
     const staged = ['--stage', '--at-height', `${at}`, '--activate', 'height'];
     await fleet.plane.hoodctl.does('rollout', 'create', ...words, ...staged, '--start');
     const { id } = await fleet.plane.hoodctl.latestRollout();
-    await until('every node to be armed', async () =>
-      (await rowsOf(id)).every(({ staged: row }) => row?.state === 'armed'),
+    await until(
+      'every node to be armed',
+      async () => (await rowsOf(id)).filter(({ staged: row }) => row?.state === 'armed').length === fleet.nodes.length,
     );
     expect(await tip(), 'armed before the height').toBeLessThan(at);
     return { id, at };
