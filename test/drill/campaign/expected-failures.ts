@@ -33,10 +33,4 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     where: /fork.*,crashes-once/,
     shownBy: 'compose,governance-fork,crashes-once',
   },
-  {
-    why: 'The version in an image is not checked, so an old build counts as ready for the fork.',
-    faults: ['ready-but-not-crossed'],
-    where: /^compose,.*,old-build/,
-    shownBy: 'compose,governance-fork,old-build,failover-in-blackout@swap:standby',
-  },
 ];
