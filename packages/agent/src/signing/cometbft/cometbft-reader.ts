@@ -40,7 +40,7 @@ interface Validator {
   readonly isLocal: Promise<boolean | null>;
   approach: Approach | null;
   /** Empty if there is none; absent until that is known. */
-  ignoredKey?: string;
+  ignoredKey?: string | undefined;
 }
 
 /**
@@ -125,11 +125,12 @@ class CometbftReader implements SigningReader {
   }
 
   /** A standby that has taken over on a release which loses keys has never signed, so nothing else shows its loss. */
-  async #stakedKeyInFile({ pid }: RunningProcess, loaded: string): Promise<string> {
+  async #stakedKeyInFile({ pid }: RunningProcess, loaded: string): Promise<Validator['ignoredKey']> {
     const source = await liveKeySource(pid, this.#dataDir);
     const file = source && (await readKeyFile(source));
     if (file === null || file === 'remote' || file.address === loaded) return '';
-    return (await validatorAddresses(this.#node)).includes(file.address) ? file.address : '';
+    const staked = await validatorAddresses(this.#node).catch(() => undefined);
+    return staked && (staked.includes(file.address) ? file.address : '');
   }
 
   #headDelay(ageMs: number): SigningReading {

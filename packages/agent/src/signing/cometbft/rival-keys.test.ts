@@ -15,7 +15,8 @@ const SIGNER = 'priv_validator_laddr = "tcp://127.0.0.1:1"';
 
 async function node() {
   const home = await mkdtemp(join(tmpdir(), 'rivals-'));
-  const server = await new ValidatorRpcServer().listen();
+  const rpc = new ValidatorRpcServer();
+  const server = await rpc.listen();
   for (const folder of ['config', 'data/state.db']) await mkdir(join(home, folder), { recursive: true });
   // Only its open database shows its home.
   const script = `fs.openSync('${home}/data/state.db/LOCK', 'w'); console.log(); process.stdin.resume()`;
@@ -29,6 +30,7 @@ async function node() {
   const probes = new ComponentProbes({ endpoints: { rpc: { url: server.url } } });
   const rivals = new RivalKeys({ probes }, stateFile(join(home, 'rivals.json')));
   return {
+    rpc,
     give,
     isStandby: () => rivals.isStandby(),
     follow: (own) => rivals.follow(child.pid, own),
@@ -58,6 +60,16 @@ it('accepts the key with which an operator has started the node, before that has
   await give(STAKED);
   await follow();
   expect(await check()).toBe('own');
+});
+
+it('keeps the known validators while the node answers with an error', async () => {
+  const { rpc, give, follow, check } = await node();
+  await give(SPARE);
+  await follow(SPARE);
+  rpc.earliest = 100;
+  await follow(addressOf('new'));
+  await give(STAKED);
+  expect(await check()).toMatchObject({ key: STAKED });
 });
 
 it('tells a standby by the key that it last ran with', async () => {

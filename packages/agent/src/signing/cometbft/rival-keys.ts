@@ -1,7 +1,7 @@
 import { readdir, readlink } from 'node:fs/promises';
 import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
-import { SdkNode } from '../../governance/sdk-node.ts';
+import { NodeFailure, SdkNode } from '../../governance/sdk-node.ts';
 import { commandLineOf, threadedProcesses } from '../../host/process-table.ts';
 import type { StartCheck } from '../../lifecycle/managed-service.ts';
 import type { StateFile } from '../../lifecycle/state-file.ts';
@@ -112,15 +112,16 @@ export class RivalKeys {
   }
 }
 
-/** The addresses of the chain's active validators. */
+/** The addresses of the chain's active validators. @throws NodeFailure, because a part must not pass for the whole */
 export async function validatorAddresses(node: SdkNode): Promise<string[]> {
   const addresses: string[] = [];
   for (let page = 1; page <= MAX_PAGES; page++) {
     const query = { page: `${page}`, per_page: `${PAGE}` };
-    const result = asRecord(await node.call('validators', query, timeoutSignal(ANSWER_MS)));
-    const listed = Array.isArray(result?.validators) ? result.validators : [];
+    const result = await node.call('validators', query, timeoutSignal(ANSWER_MS));
+    if (typeof result === 'string') throw new NodeFailure(result);
+    const listed = Array.isArray(result.validators) ? result.validators : [];
     addresses.push(...listed.flatMap((entry) => asText(asRecord(entry)?.address) ?? []));
-    if (!(page * PAGE < Number(result?.total))) break;
+    if (!(page * PAGE < Number(result.total))) break;
   }
   return addresses;
 }
