@@ -5,6 +5,7 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
+import { IS_AT_HALT_HEIGHT } from '../nodes/down-as.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { HAS_UPGRADE_PAGE } from './suspects.ts';
 
@@ -62,7 +63,7 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
            s.rolled_out_checksum as "rolledOut", c.running_checksum as running, c.installed_checksum as installed,
            s.updated_at as "versionSetAt", c.restart_times as "restartTimes", c.crashed,
            n.state = 'maintenance' as "inMaintenance",
-           ${SIGNS} or coalesce(abs(c.halt_height - n.height) <= 1, false) or ${HAS_UPGRADE_PAGE} as "isPagedOtherwise",
+           ${SIGNS} or ${IS_AT_HALT_HEIGHT} or ${HAS_UPGRADE_PAGE} as "isPagedOtherwise",
            n.state = 'maintenance' or coalesce(c.updated_at < s.updated_at, false) or exists (
              select from rollouts o join rollout_nodes rn on rn.rollout_id = o.id and rn.node_id = n.id
               where o.chain_profile_id = n.chain_profile_id and o.status in ('pending', 'running', 'paused')

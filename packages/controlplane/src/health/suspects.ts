@@ -1,7 +1,7 @@
 import type { DownAs } from '@hoodcloud/domain/node/down-as';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { DOWN_AS, IS_REPLACED, IS_STOPPED_IN_CHECK } from '../nodes/down-as.ts';
+import { DOWN_AS, IS_IN_HALT_RESTART, IS_REPLACED, IS_STOPPED_IN_CHECK } from '../nodes/down-as.ts';
 import { onlineAt } from '../nodes/liveness.ts';
 import { loadConditions, mayBeUnwell, type ObservedNode } from '../nodes/node-conditions.ts';
 
@@ -36,8 +36,7 @@ export async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
     ${HAS_UPGRADE_PAGE} or n.id in (
       select node_id from health_validations where watch_reason is not null and watch_until is not null) as "hasUpgradePage",
     n.pending_approval or n.moved_out_at is not null as "isGuest",
-    n.id in (select rn.node_id from halt_restarts hr join rollout_nodes rn on rn.id = hr.rollout_node_id
-              where hr.status in ('restarting', 'checking')) as "isRestarting",
+    ${IS_IN_HALT_RESTART} as "isRestarting",
     (select jsonb_build_object('id', md5(s.boot_id || s.hostname), 'name', s.hostname) from agent_sessions s
       where s.node_id = n.id and s.boot_id <> '' and not ${onlineAt(now)} order by s.connected_at desc limit 1) as host`;
   return [...(await loadConditions<Suspect>(db, now, which, more)).values()];

@@ -9,6 +9,7 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { endCatchUps } from '../health-checks/check-results.ts';
 import { endWatches, HAS_LATER_ATTEMPT, noteWatch } from '../health-checks/watches.ts';
 import { openIncident } from '../incidents/open-incident.ts';
+import { IS_AT_HALT_HEIGHT } from '../nodes/down-as.ts';
 import { mayBeUnwell } from '../nodes/node-conditions.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
@@ -113,10 +114,10 @@ async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<st
       join rollouts o on o.id = rn.rollout_id
      cross join lateral (
         select array_agg(binary_name::text) filter (
-                 where (crashed or restart_times[1] > v.ended_at) and not coalesce(abs(halt_height - n.height) <= 1, false)
+                 where (crashed or restart_times[1] > v.ended_at) and not ${IS_AT_HALT_HEIGHT}
                    and (binary_name = v.binary_name or v.baseline -> 'othersWell' ? binary_name)) as crashed,
                bool_or(binary_name = v.binary_name and v.expected_checksum in (installed_checksum, '')) as has_release
-          from node_components where node_id = n.id) c
+          from node_components c where node_id = n.id) c
      where v.watch_until is not null and n.state <> 'maintenance' and n.last_heartbeat_at > ${heardSince}
        and (v.watch_reason is not null or c.has_release and (
               c.crashed is not null or ${mayBeUnwell(now)} or rn.id in (table latest)))

@@ -53,6 +53,12 @@ it.each(
     'it has been silent for long': ({ validator, check }) =>
       Promise.all([validator.set({ height_grew_at: ago(700) }), check({ since: ago(690) })]),
     'it is being upgraded': ({ validator }) => validator.set({ state: 'maintenance', maintenance_owner: randomUUID() }),
+    'it is being restarted for a halt height': async ({ validator, db }) => {
+      const { rollout_node_id } = await fixture.validationRow(await fixture.validation(validator.nodeId));
+      await db.updateTable('rollout_nodes').set({ status: 'pending' }).where('id', '=', rollout_node_id).execute();
+      await db.deleteFrom('agent_commands').where('node_id', '=', validator.nodeId).execute();
+      await db.insertInto('halt_restarts').values({ rollout_node_id, goal: 'armed', status: 'restarting' }).execute();
+    },
     'it is held': ({ validator, db }) =>
       db
         .insertInto('node_holds')

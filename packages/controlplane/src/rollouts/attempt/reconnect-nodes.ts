@@ -8,6 +8,7 @@ import { insertUnawaited } from '../../commands/command-store.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { appendEvent, nodeSubject } from '../../events/append-event.ts';
 import type { Reconciler } from '../../feature/feature.ts';
+import { IS_AT_HALT_HEIGHT, IS_IN_HALT_RESTART } from '../../nodes/down-as.ts';
 import { isAmong, loadConditions } from '../../nodes/node-conditions.ts';
 import { loadCommandSettings, type SettingsSource, wireBudgets } from '../release/upgrade-command.ts';
 
@@ -88,7 +89,7 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
      where v.ended_at > ${recently} and 'validator_cut_off' in (v.reasons -> 0 ->> 'code', v.watch_reason ->> 'code')
        and (rn.status = 'rolled_back' or rn.status = 'failed' and rn.upgrade_phase = 'ROLLED_BACK')
        and n.height_grew_at between greatest(${recently}, v.since - interval '2 minutes') and rn.ended_at
-       and c.main_pid > 0 and not coalesce(abs(c.halt_height - n.height) <= 1, false)
+       and c.main_pid > 0 and not ${IS_AT_HALT_HEIGHT} and not ${IS_IN_HALT_RESTART}
        and n.state <> 'maintenance' and n.quarantined_at is null and n.removed_at is null
        and not exists (select from node_holds h
                         where h.node_id = n.id and h.kind = 'hold' and coalesce(h.expires_at > now(), true))
