@@ -3,7 +3,6 @@ import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
 import type { CreateRolloutRequest } from '@hoodcloud/contracts/http/rollout-requests';
 import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { heldReason } from '@hoodcloud/domain/node/node-hold';
-import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { deadlineWarning } from '@hoodcloud/domain/plan/plan-estimate';
 import { endangersQuorum } from '@hoodcloud/domain/plan/plan-share';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
@@ -30,7 +29,7 @@ import { refusalWarnings } from './hosts/host-findings.ts';
 import { quorumWarnings } from './quorum-warnings.ts';
 import { syncCommitteeWarnings } from './sync-committee-warnings.ts';
 import { templateWarnings } from './template-warnings.ts';
-import { unknownSigningWarnings, validatorWarnings } from './validator-warnings.ts';
+import { sentryWarnings, unknownSigningWarnings, validatorWarnings } from './validator-warnings.ts';
 
 /**
  * What a plan points out although it breaks no rule.
@@ -77,7 +76,7 @@ export async function planWarnings(
     ...quorumWarnings(prepared, view.batches),
     ...(await syncCommitteeWarnings(db, draft, eligible)),
     ...templateWarnings(draft.configChanges),
-    ...sentryWarnings(prepared),
+    ...(upgrade.fork === undefined ? await sentryWarnings(db, request.chain_profile_id, eligible) : []),
     ...lateWarnings(prepared),
     ...(await cooldownWarnings(db, prepared)),
     ...approvalWarnings(prepared),
@@ -182,15 +181,6 @@ function warnings({ draft }: PreparedRollout, eligible: readonly PlannedNode[], 
     );
   }
   return found;
-}
-
-/** The built-in budget keeps half of the sentries up, which is no help to a validator that has only one. */
-function sentryWarnings({ draft, nodes }: PreparedRollout): string[] {
-  const ofType = (type: string): PlannedNode[] => nodes.filter(({ scoped }) => scoped.nodeType === type);
-  const [sentry, ...others] = ofType(SENTRY);
-  if (sentry?.eligibility.kind !== 'eligible' || others.length > 0) return [];
-  if (draft.upgrade.fork !== undefined || ofType(VALIDATOR).length === 0) return [];
-  return [`${sentry.name} is the only sentry. A validator that has no other peer misses blocks while it restarts.`];
 }
 
 /** Names the nodes that are unavailable now but may be added later. */

@@ -1,5 +1,6 @@
 import { namesText } from '@hoodcloud/contracts/http/plan-text';
 import type { RolloutPlanView } from '@hoodcloud/contracts/http/rollout-plan';
+import { SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { loadDownValidators } from '../nodes/down-validators.ts';
@@ -26,6 +27,23 @@ export async function validatorWarnings(
     ...warnings,
     `Down: ${namesText(down.map(({ name }) => name))}. A validator that has crashed will be started, unless a host note says otherwise. One that was stopped or disabled stays down. If a standby signs with its key, first run \`hoodcloud-agent stop-node ${binaryName}\` on its host.`,
   ];
+}
+
+/** The built-in budget keeps half of the sentries up, which is no help to a validator that has only one. */
+export async function sentryWarnings(db: Db, chain: string, planned: readonly { id: string }[]): Promise<string[]> {
+  const ofType = (type: string): Promise<{ id: string; name: string }[]> =>
+    db
+      .selectFrom('nodes')
+      .select(['id', 'name'])
+      .where('chain_profile_id', '=', chain)
+      .where('node_type', '=', type)
+      .where('removed_at', 'is', null)
+      .limit(2)
+      .execute();
+  const [sentry, another] = await ofType(SENTRY);
+  if (!sentry || another || !planned.some(({ id }) => id === sentry.id)) return [];
+  if ((await ofType(VALIDATOR)).length === 0) return [];
+  return [`${sentry.name} is the only sentry. A validator that has no other peer misses blocks while it restarts.`];
 }
 
 type UnknownSigning = NonNullable<RolloutPlanView['unknown_signing']>;
