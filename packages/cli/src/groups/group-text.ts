@@ -12,6 +12,7 @@ import type {
   RolloutGroupStatusView,
   RolloutGroupView,
 } from '@hoodcloud/contracts/http/rollout-groups';
+import { rolloutStatusText, shortfallOf, type WithOutcome } from '@hoodcloud/contracts/http/view-text';
 import { nodeTypesText } from '@hoodcloud/domain/node/node-types';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import { renderAge } from '@hoodcloud/domain/time/duration-text';
@@ -33,12 +34,16 @@ export function renderGroup(group: RolloutGroupDetail, now: Date): string {
       startRulesText(one) ?? undefined,
     ]),
     ['Deadline', group.deadline ?? undefined],
-    ['Status', `${group.status}${group.direction === 'rollback' ? ' (rollback)' : ''}`],
+    ['Status', `${statusText(group)}${group.direction === 'rollback' ? ' (rollback)' : ''}`],
     ['Reason', group.status_reason?.sentence],
     ['Created', `${renderAge(group.created_at, now)} by ${group.created_by}`],
     ['Actions', group.legal_controls.length > 0 ? group.legal_controls.join(', ') : undefined],
   ]);
   return [pairs, reasonLines(group)].join('');
+}
+
+function statusText(group: WithOutcome): string {
+  return shortfallOf(group) ? rolloutStatusText(group) : group.status;
 }
 
 /** The status of a component for display. */
@@ -84,7 +89,7 @@ export function readinessLines(components: readonly ComponentProgress[]): string
 export function renderGroupStatus(group: RolloutGroupStatusView): string {
   const head = renderPairs([
     ['Group', group.id],
-    ['Status', `${group.status}${group.direction === 'rollback' ? ' (rollback)' : ''} (${group.failure_policy})`],
+    ['Status', `${statusText(group)}${group.direction === 'rollback' ? ' (rollback)' : ''} (${group.failure_policy})`],
     ['Reason', group.status_reason?.sentence],
   ]);
   return [head, reasonLines(group), renderComponents(group.components)].join('');
@@ -97,7 +102,7 @@ export function renderGroups(groups: readonly RolloutGroupView[], now: Date): st
     group.chain_profile_id,
     desiredVersionsText(group),
     group.failure_policy,
-    group.status,
+    statusText(group),
     renderAge(group.created_at, now),
   ]);
   return renderTable(['id', 'chain', 'versions', 'policy', 'status', 'created'], rows);

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { componentNodesText } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
+import { groupSucceeded } from '@hoodcloud/domain/group/group-succeeded';
 import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
@@ -23,8 +24,10 @@ export function groupExitCode(
   wanted: RolloutDirection = 'upgrade',
 ): ExitCode | null {
   switch (status) {
-    case 'completed':
-      return components.every((one) => conditionOf('Succeeded', one).status === 'true') ? EXIT.done : EXIT.failed;
+    case 'completed': {
+      const outcomes = components.map((one) => conditionOf('Succeeded', one));
+      return groupSucceeded(status, why, outcomes).status === 'true' ? EXIT.done : EXIT.failed;
+    }
     case 'rolled_back':
       return wanted === 'upgrade' || why?.params.after_failure ? EXIT.failed : EXIT.done;
     case 'partial':

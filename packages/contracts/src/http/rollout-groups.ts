@@ -203,6 +203,9 @@ export const rolloutGroupSchema = z
       .enum(ROLLOUT_GROUP_STATUSES)
       .describe("The group's lifecycle status. `partial` means that only some components were upgraded."),
     status_reason: reasonSchema.nullable().describe('Why it has this status; null if no reason was recorded.'),
+    conditions: rolloutSchema.shape.conditions.describe(
+      '`Succeeded`: every component has succeeded; unknown until the group has ended.',
+    ),
     status_changed_at: timestampSchema.describe('When the status last changed.'),
     direction: z.enum(ROLLOUT_DIRECTIONS).describe('Whether nodes are being upgraded or rolled back.'),
     failure_policy: failurePolicyField,
@@ -275,6 +278,7 @@ export const rolloutGroupStatusSchema = rolloutGroupDetailSchema
     id: true,
     status: true,
     status_reason: true,
+    conditions: true,
     direction: true,
     failure_policy: true,
     waiting: true,

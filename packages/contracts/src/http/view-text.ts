@@ -214,6 +214,9 @@ export function shortfallOf({
   return status === 'completed' && succeeded?.status === 'false' ? succeeded.reason : null;
 }
 
-export function rolloutStatusText(rollout: RolloutView): string {
+/** A rollout, a group or one of its components. */
+export type WithOutcome = Pick<RolloutView, 'conditions'> & { readonly status: string };
+
+export function rolloutStatusText(rollout: WithOutcome): string {
   return shortfallOf(rollout) ? 'completed with problems' : rollout.status.replace('_', ' ');
 }

@@ -11,6 +11,8 @@ import { explainGroup } from '@hoodcloud/domain/explain/explain-group';
 import { holdsSomeNodes, isWaitingReason } from '@hoodcloud/domain/explain/waiting-reasons';
 import { groupControlVerdict } from '@hoodcloud/domain/group/group-control-verdict';
 import type { GroupSnapshot } from '@hoodcloud/domain/group/group-snapshot';
+import { groupSucceeded } from '@hoodcloud/domain/group/group-succeeded';
+import { rolloutConditions } from '@hoodcloud/domain/rollout/decide/rollout-conditions';
 import { effectiveGroupControls, ROLLOUT_GROUP_CONTROLS } from '@hoodcloud/domain/state/rollout-group-control';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
@@ -18,8 +20,21 @@ import type { z } from 'zod';
 import type { Db } from '../db/database.ts';
 import { newestFirst } from '../http/page-cursor.ts';
 import { orNotFound } from '../http/problem-error.ts';
-import { reasonView, shownColumns, storedReason, storedReasons, timestamp, waitingView } from '../http/views.ts';
-import { type OutcomeRow, outcomeFacts, rolloutConditionViews } from '../rollouts/read/outcome-facts.ts';
+import {
+  conditionView,
+  reasonView,
+  shownColumns,
+  storedReason,
+  storedReasons,
+  timestamp,
+  waitingView,
+} from '../http/views.ts';
+import {
+  type OutcomeRow,
+  outcomeFacts,
+  rolloutConditionViews,
+  selectOutcomes,
+} from '../rollouts/read/outcome-facts.ts';
 import { rolloutView } from '../rollouts/read/rollout-read-model.ts';
 import { nameNodesIn } from '../rollouts/store/name-nodes.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
@@ -37,7 +52,10 @@ export async function listGroups(db: Db, filter: GroupFilter): Promise<Page<Roll
   let select = db.selectFrom('rollout_groups').selectAll();
   if (filter.chain_profile_id) select = select.where('chain_profile_id', '=', filter.chain_profile_id);
   if (filter.status) select = select.where('status', '=', filter.status);
-  return newestFirst(select, 'rollout_groups', filter, groupView, 'asc');
+  const page = await newestFirst(select, 'rollout_groups', filter, (row): GroupRow => row, 'asc');
+  const ids = page.items.map(({ id }) => id);
+  const rollouts = await selectOutcomes(db).where(sql<boolean>`group_id = any(${ids}::uuid[])`).execute();
+  return { ...page, items: page.items.map((row) => groupView(row, rollouts)) };
 }
 
 /** One group in full. @throws ProblemError 404 */
@@ -47,7 +65,7 @@ export async function groupById(db: Db, id: string): Promise<RolloutGroupDetail>
   rollouts.sort((a, b) => a.component_index - b.component_index);
   const snapshot = await loadGroupSnapshot(db, row, Date.now());
   return {
-    ...groupView(row),
+    ...groupView(row, rollouts),
     why: await reasonsFor(db, snapshot),
     rollouts: rollouts.map(rolloutView),
     legal_controls: ROLLOUT_GROUP_CONTROLS.filter((kind) => groupControlVerdict(kind, snapshot).legal),
@@ -59,7 +77,9 @@ export async function findGroupStatus(db: Db, id: string): Promise<RolloutGroupS
   const row = await requireGroup(db, id);
   const { skips } = effectiveGroupControls(await loadGroupControls(db, id));
   const rollouts = await componentRollouts(db, id);
-  const { status, status_reason, direction, failure_policy, waiting } = groupView(row);
+  const { status, status_reason, conditions, direction, failure_policy, waiting } = groupView(row, [
+    ...rollouts.values(),
+  ]);
   const components: ComponentProgress[] = [];
   for (const component of storedComponents(row.component_order)) {
     const rollout = rollouts.get(component.component_index);
@@ -67,7 +87,7 @@ export async function findGroupStatus(db: Db, id: string): Promise<RolloutGroupS
     components.push({ ...progress, ...(await componentReadiness(db, rollout)) });
   }
   const why = await reasonsFor(db, await loadGroupSnapshot(db, row, Date.now()));
-  return { id, status, status_reason, direction, failure_policy, waiting, why, components };
+  return { id, status, status_reason, conditions, direction, failure_policy, waiting, why, components };
 }
 
 async function reasonsFor(db: Db, snapshot: GroupSnapshot): Promise<ReasonView[]> {
@@ -116,11 +136,18 @@ function progressOf(
   };
 }
 
-function groupView(row: GroupRow): RolloutGroupView {
+function groupView(row: GroupRow, rollouts: readonly OutcomeRow[]): RolloutGroupView {
+  const why = storedReason(row.status_reason, row.status_reason_params);
+  const components = storedComponents(row.component_order);
+  const outcomes = components.map(({ component_index: index }) => {
+    const rollout = rollouts.find((one) => one.group_id === row.id && one.component_index === index);
+    return rollout ? rolloutConditions(outcomeFacts(rollout)).Succeeded : null;
+  });
   return {
     ...shownColumns(rolloutGroupSchema, row),
-    status_reason: storedReason(row.status_reason, row.status_reason_params),
-    component_order: storedComponents(row.component_order).map(componentView),
+    status_reason: why,
+    conditions: [conditionView('Succeeded', groupSucceeded(row.status, why, outcomes))],
+    component_order: components.map(componentView),
     desired_versions: row.desired_versions as Record<string, string>,
     waiting: waitingView(row.last_decision),
   };

@@ -1,6 +1,5 @@
 import { orderFact } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupDetail } from '@hoodcloud/contracts/http/rollout-groups';
-import { shortfallOf } from '@hoodcloud/contracts/http/view-text';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { Group } from '@mantine/core';
 import { useParams } from 'react-router';
@@ -10,7 +9,6 @@ import { Facts, mono } from '../components/facts.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Panel } from '../components/panel.tsx';
-import { StatusMark } from '../components/status-mark.tsx';
 import { useNow } from '../components/use-now.ts';
 import { Why } from '../components/why.tsx';
 import { GroupComponents } from '../group/group-components.tsx';
@@ -30,18 +28,13 @@ export function GroupPage() {
 
 function Whole({ group }: { readonly group: RolloutGroupDetail }) {
   const status = useGroupStatus(group.id, group.ended_at === null && group.rollouts.some(({ stage }) => stage));
-  const shortfall = group.rollouts.find(shortfallOf);
   return (
     <>
       <PageHead
         title={`${group.chain_profile_id}: ${group.component_order.map(({ binary_name }) => binary_name).join(', ')}`}
       >
         <Group gap="md">
-          {shortfall && group.status === 'completed' ? (
-            <RolloutStatus rollout={shortfall} />
-          ) : (
-            <StatusMark status={group.status} />
-          )}
+          <RolloutStatus rollout={group} />
           <GroupControls group={group} />
         </Group>
       </PageHead>

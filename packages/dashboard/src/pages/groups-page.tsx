@@ -7,9 +7,9 @@ import { Ago } from '../components/ago.tsx';
 import { Listed } from '../components/listed.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { linkTo } from '../components/page-link.tsx';
-import { StatusMark } from '../components/status-mark.tsx';
 import type { Column } from '../components/virtual-rows.tsx';
 import { useGroups } from '../live/queries.ts';
+import { RolloutStatus } from '../rollout/rollout-status.tsx';
 
 const COLUMNS: readonly Column<RolloutGroupView>[] = [
   {
@@ -18,7 +18,7 @@ const COLUMNS: readonly Column<RolloutGroupView>[] = [
     wide: true,
     cell: (group) => linkTo('group', group.id, `${group.chain_profile_id}: ${desiredVersionsText(group)}`),
   },
-  { name: 'Status', width: '0.9fr', cell: ({ status }) => <StatusMark status={status} /> },
+  { name: 'Status', width: '0.9fr', cell: (group) => <RolloutStatus rollout={group} /> },
   { name: 'Failure policy', width: '1fr', cell: ({ failure_policy }) => failure_policy.replaceAll('_', ' ') },
   {
     name: 'Reason',
