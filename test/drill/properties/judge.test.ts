@@ -98,6 +98,12 @@ const PLANTED = [
   ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],
   ['two-signers-forgotten', pagedBriefly, span('second-signer')],
   ['page-hides-the-signer', pagedWithKey('rpc is not signing.')],
+  [
+    'page-blames-a-good-release',
+    said({ incidents: [{ ...INCIDENT, category: 'upgrade_regressed', summary: 'It went wrong on v1.0.1.' }] }),
+    {},
+    BAD,
+  ],
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],

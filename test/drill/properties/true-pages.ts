@@ -56,6 +56,13 @@ export const truePages: Property = {
         return signer ? [[incident.id, `${signer} signs, and this page does not name it: ${incident.summary}`]] : [];
       }),
   }),
+  'page-blames-a-good-release': whileHeard({
+    seconds: 0,
+    find: (now) =>
+      (now.sample.said?.incidents ?? [])
+        .filter((incident) => blamesGoodRelease(now, incident))
+        .map(({ id, summary }) => [id, `nothing was done to this node, and its release is good: ${summary}`]),
+  }),
   'false-page': whileHeard({
     seconds: 0,
     find: (now) =>
@@ -85,6 +92,12 @@ function hiddenSigner(now: Instant, { id, category, node, summary }: Incident): 
     const { said } = then.sample;
     if (said?.nodes[signer]?.signing === 'signing' && !said.incidents.some((one) => one.id === id)) return signer;
   }
+}
+
+function blamesGoodRelease(now: Instant, { category, node, summary }: Incident): boolean {
+  if (category !== 'upgrade_regressed' || node === null) return false;
+  const isHit = now.was('interrupted', node) || now.was('impaired', node);
+  return !isHit && summary.split(/[.,:]?(?: |$)/).some((word) => now.qualityOf(word) === 'good');
 }
 
 function findings(now: Instant, text: string): Finding[] {
