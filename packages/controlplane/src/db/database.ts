@@ -20,6 +20,8 @@ export type Db = Kysely<Tables> | Transaction<Tables>;
 pg.types.setTypeParser(pg.types.builtins.INT8, Number);
 
 const SETUP_TIMEOUT_MS = 10_000;
+/** Longer than the pause between bursts of loops. Each new connection costs Postgres a process with cold caches. */
+const IDLE_MS = 70_000;
 
 /**
  * Opens a pool. The next query replaces a broken connection, so its error is only reported. Every client needs an error
@@ -32,6 +34,7 @@ export function openPool(
   const pool = new pg.Pool({
     connectionString,
     max: options.max,
+    idleTimeoutMillis: IDLE_MS,
     application_name: 'hoodcloud',
     Client: Connection,
     onConnect: async (client) => {
