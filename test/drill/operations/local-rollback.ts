@@ -4,7 +4,8 @@ import type { Operation } from '../run/scenario.ts';
 
 /** The validator is upgraded, and rolled back by the command on its host. */
 export const operation: Operation = {
-  releases: PASSING_RELEASES,
+  // That one does not pass a validator's check.
+  releases: PASSING_RELEASES.filter((kind) => kind !== 'misses-blocks'),
   hasNoRollout: true,
   only: 'validator',
   async perform(run, kind, reach) {
