@@ -133,12 +133,19 @@ async function advanceHeights(
   const now = ahead[0]?.now;
   if (now === undefined) return;
   const witnesses = await loadWitnesses(tx, [...new Set(ahead.map((node) => node.chainProfileId))], new Date(now));
-  for (const { id, chainProfileId, witness } of nodes) if (witness) witnesses.get(chainProfileId)?.set(id, witness);
+  for (const { id, chainProfileId, witness } of nodes) {
+    const ofChain = witnesses.get(chainProfileId);
+    if (witness) ofChain?.set(id, { ...ofChain.get(id), ...witness });
+  }
   for (const [chain, ofChain] of witnesses) {
-    const clock = { now, maxBlockIntervalMs: maxBlockIntervalMs(chains.get(chain) ?? null) };
+    const before = heights.get(chain) ?? NO_HEIGHT;
+    const clock = {
+      now,
+      blockIntervalMs: before.blockIntervalMs,
+      maxBlockIntervalMs: maxBlockIntervalMs(chains.get(chain) ?? null),
+    };
     const agreed = agreedHeight([...ofChain.values()], clock);
     if (agreed === null) continue;
-    const before = heights.get(chain) ?? NO_HEIGHT;
     const grown = advanceChainHeight(before, agreed.height, now);
     if (grown === before) continue;
     const blockIntervalMs = blockIntervalAfter(before.blockIntervalMs, before, grown);

@@ -12,6 +12,7 @@ export interface Sighting {
 export interface HeightWitness extends Sighting {
   readonly isSyncing: boolean;
   readonly inMaintenance: boolean;
+  readonly hasNoPeers?: boolean;
   /** What its agent read from the reference endpoint; null without one. */
   readonly reference: Sighting | null;
 }
@@ -22,7 +23,7 @@ export interface AgreedHeight {
   readonly isConfirmed: boolean;
 }
 
-export interface WitnessClock extends Pick<ChainFacts, 'maxBlockIntervalMs'> {
+export interface WitnessClock extends Pick<ChainFacts, 'maxBlockIntervalMs' | 'blockIntervalMs'> {
   readonly now: number;
 }
 
@@ -38,8 +39,11 @@ const AHEAD = { blocks: 10, ms: 60_000 } as const;
  * @returns null without witnesses
  */
 export function agreedHeight(nodes: readonly HeightWitness[], clock: WitnessClock): AgreedHeight | null {
-  // A node that catches up, or that we are restarting, knows nothing about the chain's head.
-  const informed = nodes.filter((node) => !(isMoving(node, clock) ? node.isSyncing : node.inMaintenance));
+  const head = Math.max(...nodes.map(heightOf));
+  // A node that catches up, that we are restarting or that is cut off knows nothing about the chain's head.
+  const informed = nodes.filter((node) =>
+    isMoving(node, clock) ? !node.isSyncing : !node.inMaintenance && !isCutOffBelow(head, node, clock),
+  );
   const reference = referenceOf(nodes);
   const voters = [...(informed.length > 0 ? informed : nodes), ...reference];
   const moving = voters.filter((one) => isMoving(one, clock));
@@ -48,6 +52,13 @@ export function agreedHeight(nodes: readonly HeightWitness[], clock: WitnessCloc
   if (ofAll === null) return null;
   const height = Math.max(ofAll, ofMoving ?? 0);
   return { height, isConfirmed: voters.filter((one) => one.height >= height).length >= 2 };
+}
+
+/** A node without peers still speaks against a height that its chain cannot have reached since its last block. */
+function isCutOffBelow(head: number, node: HeightWitness, { now, blockIntervalMs }: WitnessClock): boolean {
+  const { hasNoPeers, height, grewAt } = node;
+  if (!hasNoPeers || grewAt === null || !blockIntervalMs) return false;
+  return height < head && head <= plausibleHeight(height + (2 * (now - grewAt)) / blockIntervalMs, blockIntervalMs);
 }
 
 /** The reference as one more witness. Hosts relay it, so one host alone would have two votes against two others. */
