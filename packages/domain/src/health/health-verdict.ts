@@ -231,7 +231,9 @@ function byComparison(answered: readonly HealthReading[], input: HealthInput): H
   const { policy, now } = input;
   const own = [missesMore(answered, input), fallsBehind(answered, input)].filter((one) => one !== null);
   const certain = own.filter(({ isCertain }) => isCertain);
-  if (certain.length > 0) return { kind: 'failed', reasons: certain.map((one) => one.reason) };
+  // A node that says it is syncing may have other work to finish first, which an undo would not spare it.
+  const kind = answered.at(-1)?.syncStatus === 'syncing' ? 'stalled' : 'failed';
+  if (certain.length > 0) return { kind, reasons: certain.map((one) => one.reason) };
   // At a fork, a validator that was not upgraded stops for that reason.
   const silenced = policy.kind === 'fork' ? null : silencesValidator(answered, input);
   if (silenced) {

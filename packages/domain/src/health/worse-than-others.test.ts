@@ -32,6 +32,25 @@ describe('a node that calls itself synced', () => {
   });
 });
 
+describe('a node that says that it is syncing', () => {
+  const behindBy = (secondsAt, policy = {}) => {
+    const readingAt = (at) => ({ syncStatus: 'syncing', height: 1_000 + Math.floor(at - secondsAt(at)) });
+    return check({ after: { readingAt }, blockSeconds: 1, policy });
+  };
+
+  test.each([10_000, 60_000])('stalls if it falls ever further behind, with a health wait of %s ms', (waitMs) => {
+    expect(outcome(behindBy((at) => 10 + at / 2, { waitMs }))).toBe('stalled falls_behind');
+  });
+
+  test('passes after its health wait if it closes in', () => {
+    expect(behindBy((at) => 90 - at / 2)).toMatchObject({ at: 61, verdict: { kind: 'healthy', catchingUp: true } });
+  });
+
+  test('is not undone for being slow at first', () => {
+    expect(outcome(behindBy((at) => Math.min(at / 2, 300 - at)))).toBe('healthy');
+  });
+});
+
 describe('an unchanged validator that gets no blocks', () => {
   const cutOff = (from, to, policy = { isSentry: true }) =>
     check({

@@ -37,7 +37,7 @@ export function missesMore(answered: readonly HealthReading[], input: HealthInpu
 /** A lag is worth waiting for from here on. */
 const NOTABLE_LAG = { blocks: 2, ms: 6_000 } as const;
 
-/** Whether a node that calls itself synced is behind the others. That is certain once the gap is wide and still widens. */
+/** Whether a node that was synced is behind the others. That is certain once the gap is wide and still widens. */
 export function fallsBehind(
   answered: readonly HealthReading[],
   input: HealthInput,
@@ -45,7 +45,9 @@ export function fallsBehind(
   const { peers, baseline, chain, now } = input;
   const last = answered.at(-1);
   const intervalMs = chain.blockIntervalMs ?? baseline?.blockIntervalMs;
-  if (!peers || !intervalMs || !baseline?.synced || (last?.syncStatus !== 'synced' && !last?.lagging)) return null;
+  const isSyncing = last?.syncStatus === 'syncing';
+  const isFollowing = isSyncing || last?.syncStatus === 'synced' || last?.lagging;
+  if (!peers || !intervalMs || !baseline?.synced || !isFollowing) return null;
   const lagAgo = (ms: number): number | null => {
     const then = answered.findLast(({ receivedAt }) => receivedAt <= now - ms);
     const [height, best] = [then?.nodeHeight ?? then?.height, ms === 0 ? peers.bestHeight : peers.earlierHeights?.[ms]];
@@ -59,7 +61,7 @@ export function fallsBehind(
   const lostMs = (ms: number): number => (lag - (lagAgo(ms) ?? lag)) * intervalMs;
   const isFar = isLagging(lag, intervalMs);
   const keepsPace = lagAgo(STALL_TOLERANCE_MS) !== null && lostMs(STALL_TOLERANCE_MS) < NOTABLE_LAG.ms / 2;
-  if (keepsPace && !isFar) return null;
+  if (keepsPace && (isSyncing || !isFar)) return null;
   const isWidening = lostMs(PACE_MS) >= MAX_LAG_MS / 2 && lostMs(STALL_TOLERANCE_MS) >= MAX_LAG_MS / 4;
   return {
     reason: reason('falls_behind', { lag }),
