@@ -20,12 +20,14 @@ export interface HookAddress {
 export async function guardedPost(hook: HookAddress, body: string, headers: Record<string, string>): Promise<void> {
   const url = new URL(hook.url);
   if (url.protocol !== 'https:' && !hook.allow_http) {
-    throw new DeliveryError('the webhook is not called without TLS; use an https URL, or set allow_http');
+    throw new DeliveryError(
+      'the webhook is not called without TLS; use an https URL, or set allow_http (--allow-http)',
+    );
   }
   const answer = await post(url, body, headers, hook.allow_private_addresses).catch((cause: unknown) => {
     if (cause instanceof PrivateAddressError) {
       throw new DeliveryError(
-        `the webhook is not called: ${cause.message}; set allow_private_addresses to permit this`,
+        `the webhook is not called: ${cause.message}; set allow_private_addresses (--allow-private-addresses) to permit this`,
       );
     }
     throw new DeliveryError(`the webhook was not reached: ${networkErrorText(cause)}`, { cause });
