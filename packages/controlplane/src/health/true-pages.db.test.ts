@@ -183,6 +183,17 @@ it.each([
   expect(await pages(node, 0)).toEqual([]);
 });
 
+it('a page does not name a rollout that began after the trouble', async () => {
+  const node = await aNode(STOPPED);
+  const rollout = await insertRollout(fixture.db, {
+    chain_profile_id: chain,
+    status: 'running',
+    started_at: new Date(),
+  });
+  await insertRolloutNode(fixture.db, rollout, (await aNode()).nodeId, { status: 'succeeded', attempt_count: 1 });
+  expect(await node.incidents(600)).toMatchObject([{ summary: expect.not.stringContaining(rollout) }]);
+});
+
 it('silence does not end the incident of a node, and resolving it accepts only this outage', async () => {
   const node = await aNode();
   const hangs = { metrics: [], metricsError: 'status timed out' };
