@@ -10,7 +10,7 @@ import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
 import { PEERS_OF_PART } from '../nodes/node-readings.ts';
 
 /** Node IDs are random, so the first ones are a fair sample of a large fleet. */
-const SAMPLE = 101;
+export const SAMPLE = 101;
 
 /** Peers are reported only if a health rule reads them, so a healthy node's heartbeat need not be opened. */
 const HAS_NO_PEERS = sql`n.application_health = 'degraded' and exists (

@@ -256,6 +256,10 @@ export const WAITING_REASONS = {
   misses_more: { from: 'proof', next: 'Nothing; further blocks show whether that is chance.' },
   falls_behind: { from: 'proof', next: 'Nothing; the check fails if the gap keeps widening.' },
   validator_cut_off: { from: 'proof', next: "Read that validator's log, and check its peers." },
+  validator_lost_peer: {
+    from: 'proof',
+    next: 'If this persists, restart that validator, which may have stopped dialing. If the sentry still refuses it, roll back.',
+  },
   waiting_for_signature: { from: 'proof', next: 'Nothing; on Ethereum this can take a few epochs.' },
   waiting_for_block: { from: 'proof', next: 'Nothing; if this persists, check whether the chain is producing blocks.' },
   duplicate_instance: { from: 'proof', next: 'Stop one of the instances now.' },

@@ -103,6 +103,13 @@ export interface Bystander {
   readonly stillMs: number;
 }
 
+/** A validator that has not come back to a sentry. It may still sign through another. */
+export interface LostPeer {
+  readonly validator: string;
+  readonly before: number;
+  readonly peers: number;
+}
+
 /** One thing that a reading must show. */
 export interface HealthCriterion {
   readonly fails: (reading: HealthReading, input: HealthInput) => boolean;
@@ -218,6 +225,7 @@ export interface HealthInput {
   /** Null or omitted when no other node reports a height. */
   readonly peers?: PeerHeights | null;
   readonly bystanders?: readonly Bystander[];
+  readonly lostPeer?: LostPeer;
   /** How long the upgrade had the node down. */
   readonly downtimeMs?: number | null;
   /** Missing heartbeats stall no check before this time, because the control plane was unreachable. */

@@ -88,7 +88,7 @@ const BRIEF_MS = 90_000;
 const STILL_MS = 8_000;
 
 /**
- * Whether an unchanged validator, which signed until the node was stopped, has stopped since.
+ * Whether an unchanged validator, which signed until the node was stopped, has stopped since, or has lost it as a peer.
  * @returns `hasNoBlocks` if it is cut off from a chain that the node follows
  */
 export function silencesValidator(
@@ -104,9 +104,14 @@ export function silencesValidator(
     .filter(({ signedAt, signing }) => signedAt >= stoppedAt(input) - STALL_TOLERANCE_MS && !hasLostKeys(signing))
     .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one));
   const victim = silenced.find(hasNoBlocks) ?? silenced[0];
-  if (!last || !victim || isCatchingUp(last)) return null;
+  if (!last || isCatchingUp(last)) return null;
   const servesSince = (answered.findLast(isCatchingUp) ?? answered[0] ?? last).receivedAt;
   const patience = servesSince - stoppedAt(input) > BRIEF_MS || input.reconnectedAt ? REDIAL_MS : RECONNECT_MS;
+  const hasHadTime = input.now - servesSince >= patience;
+  if (!victim) {
+    if (!input.lostPeer) return null;
+    return { reason: reason('validator_lost_peer', { ...input.lostPeer }), hasNoBlocks: false, isCertain: hasHadTime };
+  }
   const silentSince = Math.max(
     hasNoBlocks(victim) ? input.now - victim.stillMs : victim.signedAt,
     input.silenceCountsFrom ?? 0,
@@ -117,6 +122,6 @@ export function silencesValidator(
       cause: victim.signing.cause ?? 'it gets no new blocks',
     }),
     hasNoBlocks: hasNoBlocks(victim),
-    isCertain: input.now - silentSince >= RECONNECT_MS && input.now - servesSince >= patience,
+    isCertain: input.now - silentSince >= RECONNECT_MS && hasHadTime,
   };
 }

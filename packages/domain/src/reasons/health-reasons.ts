@@ -90,6 +90,11 @@ export const HEALTH_REASONS = {
     severity: 'warning',
     sentence: '{validator} signed until this upgrade and does not now: {cause}.',
   },
+  validator_lost_peer: {
+    severity: 'warning',
+    sentence:
+      'The peers of {validator} have dropped from {before} to {peers} with this upgrade, so it may no longer reach this sentry.',
+  },
   waiting_for_signature: { severity: 'info', sentence: 'Waiting for the validator to sign again: {cause}.' },
   crashed_after_check: { severity: 'warning', sentence: '{binary} has crashed.' },
   fell_behind: { severity: 'warning', sentence: 'It was synced and has fallen behind.' },

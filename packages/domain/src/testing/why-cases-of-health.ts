@@ -40,6 +40,7 @@ export const HEALTH_CASES = {
   misses_more: checking(reason('misses_more', { missed: '8 of its last 20', unit: 'block' })),
   falls_behind: checking(reason('falls_behind', { lag: 12 })),
   validator_cut_off: checking(reason('validator_cut_off', { validator: 'val-1', cause: 'it gets no new blocks' })),
+  validator_lost_peer: checking(reason('validator_lost_peer', { validator: 'val-1', before: 2, peers: 1 })),
   waiting_for_signature: checking(reason('waiting_for_signature', { cause: 'it is catching up' })),
   upgraded_node_unwell: (): WhyCase => ofRollout(troubledSince(null)),
   upgrade_regressed: (now: number): WhyCase => ofRollout(troubledSince(now - 1_000)),
