@@ -36,7 +36,8 @@ export const noHarm: Property = {
   'undid-a-good-release': forEachNode(0, (now, name, { release }) => {
     const before = now.past(name).release;
     if (release === null || before === null || now.qualityOf(before) !== 'good') return false;
-    const isEarlier = release.localeCompare(before, 'en', { numeric: true }) < 0;
+    // The suffix sorts a release after its candidates.
+    const isEarlier = `${release}z`.localeCompare(`${before}z`, 'en', { numeric: true }) < 0;
     const isExcused = now.was('going-back', name) || now.was('interrupted', name);
     return isEarlier && !isExcused && `went back from the good ${before} to ${release}`;
   }),
