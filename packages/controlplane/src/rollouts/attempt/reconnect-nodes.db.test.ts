@@ -78,3 +78,16 @@ it('restarts a standby behind the same sentry too', async () => {
     await restartsAfter(({ validator }) => validator.set({ signing: null, sync_status: 'stalled', height: 1 })),
   ).toHaveLength(1);
 });
+
+it.each([
+  ['has refused it, as for a full disk', 'refused', 40, 2],
+  ['has refused it only just now', 'refused', 5, 1],
+  ['has carried it out', 'completed', 40, 1],
+])('whether the restart is sent again if the host %s', async (_, outcome, seconds, count) => {
+  const sent = await restartsAfter(async ({ db, validator }) => {
+    await reconnectNodes(db, chains).run(new Date());
+    const ended = { status: outcome === 'refused' ? 'failed' : outcome, outcome, ended_at: ago(seconds) };
+    await db.updateTable('agent_commands').set(ended).where('node_id', '=', validator.nodeId).execute();
+  });
+  expect(sent).toHaveLength(count);
+});

@@ -1,9 +1,10 @@
+import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
 import { ArtifactKind, Operation, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { requiredCapabilities } from '@hoodcloud/contracts/wire/required-capabilities';
 import { SENTRY } from '@hoodcloud/domain/node/node-types';
 import { needsReconnect, RECONNECT_WITHIN_MS } from '@hoodcloud/domain/node-health/reconnect';
-import { sql } from 'kysely';
+import { type RawBuilder, sql } from 'kysely';
 import { insertUnawaited } from '../../commands/command-store.ts';
 import type { Database, Db } from '../../db/database.ts';
 import { appendEvent, nodeSubject } from '../../events/append-event.ts';
@@ -14,12 +15,14 @@ import { loadCommandSettings, type SettingsSource, wireBudgets } from '../releas
 
 /** A command that its host gets later rests on stale facts. */
 const EXPIRES_MS = 30_000;
+/** A host may refuse for a passing reason, such as a full disk. */
+const RETRY_MS = 30_000;
+const ID_PREFIX = 'reconnect.';
 
 interface Candidate {
   readonly nodeId: string;
   readonly sentryId: string;
   readonly rolloutId: string;
-  readonly attemptId: string;
   readonly restoredAt: Date;
   readonly chain_profile_id: string;
   readonly binary_name: string;
@@ -52,10 +55,10 @@ async function requestRestart(
   candidate: Candidate,
   sentry: string,
 ): Promise<void> {
-  const { nodeId, rolloutId, attemptId, restartPid, isImage, checksum } = candidate;
+  const { nodeId, rolloutId, restartPid, isImage, checksum } = candidate;
   const { runtime, stableMs } = await loadCommandSettings(chains, candidate);
   const payload = create(UpgradePayloadSchema, {
-    attemptId,
+    attemptId: ID_PREFIX + randomUUID(),
     operation: Operation.UPGRADE,
     binaryName: candidate.binary_name,
     artifact: { kind: isImage ? ArtifactKind.IMAGE : ArtifactKind.FILE, checksum },
@@ -76,10 +79,11 @@ async function requestRestart(
 
 /** The nodes that got blocks until a restored sentry's upgrade, have not since, and that nobody else is working on. */
 async function loadCandidates(db: Db): Promise<Candidate[]> {
-  const recently = sql`now() - make_interval(secs => ${RECONNECT_WITHIN_MS / 1000})`;
+  const ago = (ms: number): RawBuilder<Date> => sql`now() - make_interval(secs => ${ms / 1000})`;
+  const recently = ago(RECONNECT_WITHIN_MS);
   const { rows } = await sql<Candidate>`
     select n.id as "nodeId", v.node_id as "sentryId", v.rollout_id as "rolloutId", rn.ended_at as "restoredAt",
-           'reconnect.' || v.id || '.' || n.id as "attemptId", n.chain_profile_id, c.binary_name,
+           n.chain_profile_id, c.binary_name,
            c.main_pid as "restartPid", c.artifact_kind = 'image' as "isImage", c.running_checksum as checksum
       from health_validations v
       join rollout_nodes rn on rn.id = v.rollout_node_id
@@ -93,8 +97,10 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
        and n.state <> 'maintenance' and n.quarantined_at is null and n.removed_at is null
        and not exists (select from node_holds h
                         where h.node_id = n.id and h.kind = 'hold' and coalesce(h.expires_at > now(), true))
-       and not exists (select from events e
-                        where e.node_id = n.id and e.kind = 'node_restart_requested' and e.occurred_at > v.since)`.execute(
+       and not exists (select from agent_commands sent
+                        where sent.rollout_id is null and sent.created_at > v.since and sent.node_id = n.id
+                          and starts_with(sent.attempt_id, ${ID_PREFIX})
+                          and (sent.outcome = 'completed' or coalesce(sent.ended_at > ${ago(RETRY_MS)}, true)))`.execute(
     db,
   );
   return rows;
