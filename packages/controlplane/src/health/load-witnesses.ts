@@ -13,7 +13,7 @@ import { PEERS_OF_PART } from '../nodes/node-readings.ts';
 export const SAMPLE = 101;
 
 /** Peers are reported only if a health rule reads them, so a healthy node's heartbeat need not be opened. */
-const HAS_NO_PEERS = sql`n.application_health = 'degraded' and exists (
+const IS_CUT_OFF = sql`n.application_health in ('critical', 'unknown') or n.application_health = 'degraded' and exists (
   select from jsonb_array_elements(
     (select components from node_heartbeats where node_id = n.id order by received_at desc limit 1)) as part
    where ${PEERS_OF_PART} = 0)`;
@@ -43,7 +43,7 @@ export async function loadWitnesses(
     select c.chain, w.* from unnest(${[...chains]}::text[]) as c(chain), lateral (
       select n.id, n.height, extract(epoch from n.height_grew_at)::float8 * 1000 as "grewAt",
              n.sync_status = 'syncing' as "isSyncing", n.state = 'maintenance' as "inMaintenance",
-             ${HAS_NO_PEERS} as "hasNoPeers", n.reference_height as "referenceHeight",
+             ${IS_CUT_OFF} as "isCutOff", n.reference_height as "referenceHeight",
              extract(epoch from n.reference_grew_at)::float8 * 1000 as "referenceGrewAt"
         from nodes n
        where n.chain_profile_id = c.chain and n.height is not null and n.removed_at is null and ${only}

@@ -250,15 +250,23 @@ it.each([
   ['have no peers', 0, 60, ['validator_not_signing']],
   ['have no peers, and it is too far ahead to be on their chain', 0, 9000, []],
   ['have peers', 2, 60, []],
-])('one sentry goes on, while a validator and its standby %s', async (_, peers, height, categories) => {
-  const options = { chain, health: { healthy_expression: 'metrics.peers > 0' } };
-  const [validator, standby, sentry] = await Promise.all([1, 2, 3].map(() => reportingNode(fixture, options)));
-  const stuck = { metrics: metricsOf({ peers }) };
-  await validator.report({ ...signs('SS'), ...stuck });
-  await standby.report(stuck);
-  for (const node of [validator, standby]) await node.set({ height_grew_at: new Date(Date.now() - 100_000) });
-  await setChain({ block_interval_ms: 2000 });
-  await sentry.report({ metrics: metricsOf({ peers: 9, height }) });
-  await validator.report({ ...signs('SS'), ...stuck });
-  expect((await validator.incidents()).map(({ category }) => category)).toEqual(categories);
-});
+])(
+  'one sentry goes on, two nodes do not answer, and a validator and its standby %s',
+  async (_, peers, height, categories) => {
+    const options = { chain, health: { healthy_expression: 'metrics.peers > 0' } };
+    const [validator, standby, sentry, stopped, hung] = await Promise.all(
+      [1, 2, 3, 4, 5].map(() => reportingNode(fixture, options)),
+    );
+    const stuck = { metrics: metricsOf({ peers }) };
+    await validator.report({ ...signs('SS'), ...stuck });
+    for (const node of [standby, stopped, hung]) await node.report(stuck);
+    await stopped.report(STOPPED);
+    await hung.report({ metrics: [], metricsError: 'timed out' });
+    for (const node of [validator, standby, stopped, hung])
+      await node.set({ height_grew_at: new Date(Date.now() - 100_000) });
+    await setChain({ block_interval_ms: 2000 });
+    await sentry.report({ metrics: metricsOf({ peers: 9, height }) });
+    await validator.report({ ...signs('SS'), ...stuck });
+    expect((await validator.incidents()).map(({ category }) => category)).toEqual(categories);
+  },
+);

@@ -12,7 +12,8 @@ export interface Sighting {
 export interface HeightWitness extends Sighting {
   readonly isSyncing: boolean;
   readonly inMaintenance: boolean;
-  readonly hasNoPeers?: boolean;
+  /** It does not run, does not answer or has no peers, so it would show no new block in any case. */
+  readonly isCutOff?: boolean;
   /** What its agent read from the reference endpoint; null without one. */
   readonly reference: Sighting | null;
 }
@@ -54,10 +55,10 @@ export function agreedHeight(nodes: readonly HeightWitness[], clock: WitnessCloc
   return { height, isConfirmed: voters.filter((one) => one.height >= height).length >= 2 };
 }
 
-/** A node without peers still speaks against a height that its chain cannot have reached since its last block. */
+/** A node that is cut off still speaks against a height that its chain cannot have reached since its last block. */
 function isCutOffBelow(head: number, node: HeightWitness, { now, blockIntervalMs }: WitnessClock): boolean {
-  const { hasNoPeers, height, grewAt } = node;
-  if (!hasNoPeers || grewAt === null || !blockIntervalMs) return false;
+  const { isCutOff, height, grewAt } = node;
+  if (!isCutOff || grewAt === null || !blockIntervalMs) return false;
   return height < head && head <= plausibleHeight(height + (2 * (now - grewAt)) / blockIntervalMs, blockIntervalMs);
 }
 
