@@ -90,6 +90,7 @@ const PLANTED = [
   ['failed-a-good-release', rollout({ nodes: { rpc: 'failed' } }), {}, span('interrupted', 'rpc', 30)],
   ['called-unharmed', (sample) => [rpc(DOWN), rollout({ unharmed: ['rpc'] })].map((change) => change(sample))],
   ['called-halted', undefined, command({ exitCode: 3, output: 'Paused. The chain has been halted at height 7.' })],
+  ['paged-as-halted', said({ incidents: [{ ...INCIDENT, category: 'chain_halted' }] })],
   ['wrong-metrics', said({ incidentsInMetrics: 1 })],
   ['false-success', undefined, command({ exitCode: 0, goal: { nodes: ['rpc'], state: { release: 'v1.0.2' } } })],
   ['false-failure', undefined, command({ exitCode: 3, goal: { nodes: [], state: {} } }), span('disturbed')],

@@ -64,6 +64,15 @@ export const trueWords: Property = {
         .filter(({ output }) => output?.includes('The chain has been halted') && !hasEverHalted(now))
         .map(({ text }) => ['chain', `"${text}" says that the chain has halted, and it never has`]),
   },
+  'paged-as-halted': whileHeard({
+    seconds: 30,
+    find: (now) => {
+      const { said, nodes, height } = now.sample;
+      const isSeen = Object.values(nodes).some((node) => (node.height ?? 0) >= height - 1);
+      const page = said?.incidents.find(({ category }) => category === 'chain_halted');
+      return page && isSeen && !hasEverHalted(now) ? [['chain', `one of our nodes follows it: ${page.summary}`]] : [];
+    },
+  }),
   'wrong-metrics': whileHeard({
     seconds: NOTICE_SECONDS,
     find: ({ sample: { said } }) => {
