@@ -81,7 +81,7 @@ function reasonFor({ name, conditions, process, shownHealth, syncStatus }: Unset
   if (conditions.Connected.reason) return conditions.Connected.reason;
   if (next === 'down') return reason(process === 'running' ? 'crash_looping' : 'component_not_running', { node: name });
   const why = next === 'degraded' && problemOf(conditions);
-  const application_health = why && why.code === 'misses_often' ? 'degraded' : shownHealth;
+  const application_health = why && ['misses_often', 'crashed_again'].includes(why.code) ? 'degraded' : shownHealth;
   return reason('health_observed', {
     application_health,
     sync_status: syncStatus,

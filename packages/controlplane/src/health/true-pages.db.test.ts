@@ -183,6 +183,13 @@ it.each([
   expect(await pages(node, 0)).toEqual([]);
 });
 
+it('a node is not healthy right after a second crash, but pages nobody yet', async () => {
+  const node = await aNode();
+  expect((await node.report({ restarts: 1 })).state).toBe('healthy');
+  expect((await node.report({ restarts: 2 })).state).toBe('degraded');
+  expect(await node.incidents(40)).toEqual([]);
+});
+
 it('a page does not name a rollout that began after the trouble', async () => {
   const node = await aNode(STOPPED);
   const rollout = await insertRollout(fixture.db, {

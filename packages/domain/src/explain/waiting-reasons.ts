@@ -396,6 +396,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   maintenance_released: 'describes the state of a node',
   health_observed: 'describes the state of a node',
   component_not_running: 'describes the state of a node',
+  crashed_again: 'describes the state of a node',
   crash_looping: 'describes the state of a node',
   crashed_after_check: 'is part of upgrade_regressed',
   component_stopped: 'explains a condition',

@@ -1,5 +1,5 @@
 import { type Condition, falseBecause, TRUE, unknownBecause } from '../conditions/condition.ts';
-import { isCrashLooping } from '../health/crash-loop.ts';
+import { hasCrashedTwice, isCrashLooping } from '../health/crash-loop.ts';
 import { OFFLINE_AFTER_MS } from '../node/silence.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { missedOf, missesOften } from '../signing/miss-rate.ts';
@@ -46,7 +46,13 @@ export function nodeConditions(seen: NodeObservation, now: number, isRecovering:
   const Signing = signingOf(seen);
   if (heardAt !== null && now - heardAt <= OFFLINE_AFTER_MS) {
     const Running = runningOf(seen, now);
-    return { Connected: TRUE, Running, Healthy: healthOf(seen), Synced: syncOf(seen), ...(Signing && { Signing }) };
+    return {
+      Connected: TRUE,
+      Running,
+      Healthy: healthOf(seen, now),
+      Synced: syncOf(seen),
+      ...(Signing && { Signing }),
+    };
   }
   const offline = reason('agent_offline', { node, since: heardAt === null ? 'ever' : isoTime(heardAt) });
   const isAwaited = isRecovering && heardAt !== null;
@@ -69,9 +75,10 @@ function unanswered({ probeError: cause }: NodeObservation, code: 'application_u
   return unknownBecause(cause === null ? reason(code) : reason('probe_failed', { cause }));
 }
 
-function healthOf(seen: NodeObservation): Condition {
+function healthOf(seen: NodeObservation, now: number): Condition {
   const { applicationHealth, unmetRules, name: node } = seen;
-  if (applicationHealth === 'ok') return TRUE;
+  const isShaky = seen.restartTimes.some((times) => hasCrashedTwice(times, now));
+  if (applicationHealth === 'ok') return isShaky ? falseBecause(reason('crashed_again', { node })) : TRUE;
   if (applicationHealth === 'unknown') return unanswered(seen, 'application_unknown');
   if (seen.process === 'unreadable') return unknownBecause(reason('runtime_unreadable'));
   if (applicationHealth === 'critical') return falseBecause(reason('component_not_running', { node }));

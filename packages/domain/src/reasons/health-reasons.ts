@@ -138,6 +138,7 @@ export const HEALTH_REASONS = {
   },
   out_of_rotation: { severity: 'info', sentence: 'Waiting for {node} to return to its load balancer: {why}.' },
   catch_up_timed_out: { severity: 'warning', sentence: '{node} has not caught up in time after its upgrade.' },
+  crashed_again: { severity: 'warning', sentence: 'A component of {node} has just crashed more than once.' },
   crash_looping: { severity: 'warning', sentence: 'A component of {node} keeps crashing and restarting.' },
   config_invalid: { severity: 'warning', sentence: 'Chain files could not be loaded: {error}' },
   node_disagrees: { severity: 'warning', sentence: '{node} reports {claim}, which the other nodes do not confirm.' },
