@@ -8,12 +8,12 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { keepReasons } from '../health-checks/check-results.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
+import { loadValidatorDoubt } from './behind-sentry.ts';
 import type { ChainEvaluators, KnownChain } from './chain-evaluators.ts';
 import { endValidation, escalateStall, markStalled } from './end-validation.ts';
 import { maxBlockIntervalMs, READINGS_CHANNEL } from './heartbeat-ingest.ts';
 import { loadOneWayData } from './load-one-way-data.ts';
 import { loadBystanders, loadPeerHeights } from './load-witnesses.ts';
-import { loadLostPeer } from './lost-peer.ts';
 import { type OpenValidation, openValidations } from './open-validations.ts';
 import { recordBaselines } from './record-baselines.ts';
 import { afterUnseenTakeover } from './unseen-takeover.ts';
@@ -94,8 +94,8 @@ async function evaluate(
   // Without a profile only the process is checked, which can fail a node but is not enough to pass it.
   if (verdict.kind === 'healthy' && chain === null) return { kind: 'stalled', reasons: [reason('profile_missing')] };
   if (verdict.kind === 'healthy' && input.policy.isSentry) {
-    const lostPeer = await loadLostPeer(db, validation, new Date(input.now));
-    if (lostPeer) return evaluateHealth({ ...input, lostPeer });
+    const validatorDoubt = await loadValidatorDoubt(db, validation, new Date(input.now));
+    if (validatorDoubt) return evaluateHealth({ ...input, validatorDoubt });
   }
   if (verdict.kind !== 'failed') return verdict;
   // One-way data can only prevent a failure, so the many checks that go well need no query for it.

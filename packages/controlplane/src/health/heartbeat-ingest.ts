@@ -174,7 +174,8 @@ function judgeOne(
   const isStuck = stalled || standsStill(own, facts.maxBlockIntervalMs && tolerance, node.now);
   const isCutOff = seen.height !== null && standsStill(own, CUT_OFF_MS, node.now);
   const leftBehind = isCutOff ? Math.max((bestHeight ?? 0) - (own.height ?? 0), seen.behind ?? 0) : 0;
-  const signing = signingOf(heartbeat.components, seen, { isStuck, leftBehind, previous: node.signing });
+  const isFarBehind = isLagging(lagOf(seen, bestHeight) ?? 0, blockIntervalMs);
+  const signing = signingOf(heartbeat.components, seen, { isStuck, leftBehind, isFarBehind, previous: node.signing });
   node.signing = signing;
   const delayMs = Math.max(0, ...heartbeat.components.map((one) => 1000 * (one.signing?.headDelaySeconds ?? 0)));
   const behind = Math.max(seen.behind ?? 0, lagByAge(delayMs, node.now - (own.grewAt ?? 0), blockIntervalMs));

@@ -7,16 +7,10 @@ import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
-import { PEERS_OF_PART } from '../nodes/node-readings.ts';
+import { HAS_NO_PEERS } from '../nodes/node-readings.ts';
 
 /** Node IDs are random, so the first ones are a fair sample of a large fleet. */
 export const SAMPLE = 101;
-
-/** Peers are reported only if a health rule reads them, so a healthy node's heartbeat need not be opened. */
-const IS_CUT_OFF = sql`n.application_health in ('critical', 'unknown') or n.application_health = 'degraded' and exists (
-  select from jsonb_array_elements(
-    (select components from node_heartbeats where node_id = n.id order by received_at desc limit 1)) as part
-   where ${PEERS_OF_PART} = 0)`;
 
 interface Row extends Omit<HeightWitness, 'reference'> {
   readonly chain: string;
@@ -43,7 +37,8 @@ export async function loadWitnesses(
     select c.chain, w.* from unnest(${[...chains]}::text[]) as c(chain), lateral (
       select n.id, n.height, extract(epoch from n.height_grew_at)::float8 * 1000 as "grewAt",
              n.sync_status = 'syncing' as "isSyncing", n.state = 'maintenance' as "inMaintenance",
-             ${IS_CUT_OFF} as "isCutOff", n.reference_height as "referenceHeight",
+             n.application_health in ('critical', 'unknown') or ${HAS_NO_PEERS} as "isCutOff",
+             n.reference_height as "referenceHeight",
              extract(epoch from n.reference_grew_at)::float8 * 1000 as "referenceGrewAt"
         from nodes n
        where n.chain_profile_id = c.chain and n.height is not null and n.removed_at is null and ${only}

@@ -17,7 +17,7 @@ const MAX_IDENTITY_LENGTH = 100;
 export function signingOf(
   components: readonly ComponentReport[],
   { signs, sync_status, application_health }: Evaluation,
-  { isStuck, leftBehind = 0, previous }: Omit<SignerNode, 'isRunning'> & { readonly previous: Signing | null },
+  { isStuck, previous, ...lag }: Omit<SignerNode, 'isRunning'> & { readonly previous: Signing | null },
 ): Signing | null {
   // To call such a validator stopped would invite a failover beside it.
   const unreadable = components.find(({ metricsError }) => metricsError.startsWith(UNREADABLE))?.metricsError;
@@ -28,7 +28,7 @@ export function signingOf(
   }
   const [signer] = components.filter(({ signing }) => signing).sort((a, b) => rankOf(b) - rankOf(a));
   if (signer?.signing)
-    return judgeSigning(factsOf(signer.signing), { isRunning: signer.active, isStuck, leftBehind }, previous);
+    return judgeSigning(factsOf(signer.signing), { isRunning: signer.active, isStuck, ...lag }, previous);
   if (!previous?.signedAs) return null;
   const error = maskUrls(unreadable ?? 'its agent no longer reports it').slice(0, MAX_CAUSE_LENGTH);
   const silent = { ...previous, keys: null, currentTurn: null, error };

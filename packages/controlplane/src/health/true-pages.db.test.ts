@@ -277,3 +277,12 @@ it.each([
     expect((await validator.incidents()).map(({ category }) => category)).toEqual(categories);
   },
 );
+
+it('the page of a silent validator stays open if it returns with signatures from far behind', async () => {
+  const [node] = [await aNode(validator('AA')), await aNode(at(100)), await aNode(at(100))];
+  await setChain({ block_interval_ms: 2_000 });
+  await silence(node);
+  const [{ id }] = await node.incidents();
+  await node.report({ ...validator('AA', 'SSSS'), ...at(80) });
+  expect(await node.incidents(0)).toMatchObject([{ id }]);
+});

@@ -88,3 +88,9 @@ export const PEERS_OF_PART = sql<number | null>`(
    where metric ->> 'name' ~ '(^|_)(peers|peer_count)$' and metric ->> 'name' !~ '(needs|max|min)_peers$'
      and jsonb_typeof(metric -> 'value') = 'number'
    group by metric ->> 'name' order by metric ->> 'name' limit 1)`;
+
+/** Of the node `n`. Peers are reported only if a health rule reads them, so a healthy node's heartbeat need not be opened. */
+export const HAS_NO_PEERS = sql`(n.application_health = 'degraded' and exists (
+  select from jsonb_array_elements(
+    (select components from node_heartbeats where node_id = n.id order by received_at desc limit 1)) as part
+   where ${PEERS_OF_PART} = 0))`;

@@ -260,6 +260,7 @@ export const WAITING_REASONS = {
     from: 'proof',
     next: 'If this persists, restart that validator, which may have stopped dialing. If the sentry still refuses it, roll back.',
   },
+  validator_unseen: { from: 'proof', next: "Bring that agent back, or check the validator's peers yourself." },
   waiting_for_signature: { from: 'proof', next: 'Nothing; on Ethereum this can take a few epochs.' },
   waiting_for_block: { from: 'proof', next: 'Nothing; if this persists, check whether the chain is producing blocks.' },
   duplicate_instance: { from: 'proof', next: 'Stop one of the instances now.' },

@@ -103,13 +103,6 @@ export interface Bystander {
   readonly stillMs: number;
 }
 
-/** A validator that has not come back to a sentry. It may still sign through another. */
-export interface LostPeer {
-  readonly validator: string;
-  readonly before: number;
-  readonly peers: number;
-}
-
 /** One thing that a reading must show. */
 export interface HealthCriterion {
   readonly fails: (reading: HealthReading, input: HealthInput) => boolean;
@@ -225,7 +218,8 @@ export interface HealthInput {
   /** Null or omitted when no other node reports a height. */
   readonly peers?: PeerHeights | null;
   readonly bystanders?: readonly Bystander[];
-  readonly lostPeer?: LostPeer;
+  /** Why a sentry is not known to serve its validators again, although none is seen to have stopped signing. */
+  readonly validatorDoubt?: Reason;
   /** How long the upgrade had the node down. */
   readonly downtimeMs?: number | null;
   /** Missing heartbeats stall no check before this time, because the control plane was unreachable. */

@@ -88,7 +88,7 @@ const BRIEF_MS = 90_000;
 const STILL_MS = 8_000;
 
 /**
- * Whether an unchanged validator, which signed until the node was stopped, has stopped since, or has lost it as a peer.
+ * Whether an unchanged validator, which signed until the node was stopped, has stopped since, or may no longer reach it.
  * @returns `hasNoBlocks` if it is cut off from a chain that the node follows
  */
 export function silencesValidator(
@@ -109,8 +109,9 @@ export function silencesValidator(
   const patience = servesSince - stoppedAt(input) > BRIEF_MS || input.reconnectedAt ? REDIAL_MS : RECONNECT_MS;
   const hasHadTime = input.now - servesSince >= patience;
   if (!victim) {
-    if (!input.lostPeer) return null;
-    return { reason: reason('validator_lost_peer', { ...input.lostPeer }), hasNoBlocks: false, isCertain: hasHadTime };
+    const { validatorDoubt, silenceCountsFrom = 0 } = input;
+    const isCertain = hasHadTime && input.now - silenceCountsFrom >= RECONNECT_MS;
+    return validatorDoubt ? { reason: validatorDoubt, hasNoBlocks: false, isCertain } : null;
   }
   const silentSince = Math.max(
     hasNoBlocks(victim) ? input.now - victim.stillMs : victim.signedAt,

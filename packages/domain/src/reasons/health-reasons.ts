@@ -93,7 +93,11 @@ export const HEALTH_REASONS = {
   validator_lost_peer: {
     severity: 'warning',
     sentence:
-      'The peers of {validator} have dropped from {before} to {peers} with this upgrade, so it may no longer reach this sentry.',
+      'The peers of {validator} have dropped from {before} to {peers} with this upgrade, so either this sentry refuses it, or it needs a restart to dial again.',
+  },
+  validator_unseen: {
+    severity: 'warning',
+    sentence: 'The agent of {validator} does not report, so it is not known whether this sentry serves that validator.',
   },
   waiting_for_signature: { severity: 'info', sentence: 'Waiting for the validator to sign again: {cause}.' },
   crashed_after_check: { severity: 'warning', sentence: '{binary} has crashed.' },

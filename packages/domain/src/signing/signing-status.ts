@@ -16,6 +16,8 @@ export interface SignerNode {
   readonly isStuck: boolean;
   /** How many blocks its chain has gone on without it, while it gets none. */
   readonly leftBehind?: number;
+  /** The other nodes are far ahead of it, so the signatures that it knows of are old. */
+  readonly isFarBehind?: boolean;
 }
 
 /**
@@ -83,6 +85,7 @@ function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode):
   if (signing.currentTurn === null) return ['unknown', error ?? 'it is catching up'];
   if (missed >= MISS_LIMIT[unit]) return ['not_signing', `it missed the last ${turnCount(missed, unit)}`];
   if (missesMost(turns)) return ['not_signing', `it misses most ${unit}s`];
+  if (unit === 'block' && node.isFarBehind) return ['unknown', 'it is far behind its chain'];
   // Signatures that are followed only by unread turns say nothing about now.
   const reach = 2 * MISS_LIMIT[unit];
   const isRecent = signing.currentTurn - signing.lastTurn <= 2 * reach;

@@ -41,6 +41,7 @@ export const HEALTH_CASES = {
   falls_behind: checking(reason('falls_behind', { lag: 12 })),
   validator_cut_off: checking(reason('validator_cut_off', { validator: 'val-1', cause: 'it gets no new blocks' })),
   validator_lost_peer: checking(reason('validator_lost_peer', { validator: 'val-1', before: 2, peers: 1 })),
+  validator_unseen: checking(reason('validator_unseen', { validator: 'val-1' })),
   waiting_for_signature: checking(reason('waiting_for_signature', { cause: 'it is catching up' })),
   upgraded_node_unwell: (): WhyCase => ofRollout(troubledSince(null)),
   upgrade_regressed: (now: number): WhyCase => ofRollout(troubledSince(now - 1_000)),

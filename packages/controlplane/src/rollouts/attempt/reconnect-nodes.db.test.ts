@@ -3,7 +3,7 @@ import { decodeUpgradePayload } from '@hoodcloud/contracts/wire/upgrade-payload-
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HealthFixture } from '../../testing/health/health-fixture.ts';
-import { reportingNode, signs } from '../../testing/health/reporting-node.ts';
+import { metricsOf, reportingNode, signs } from '../../testing/health/reporting-node.ts';
 import { reconnectNodes } from './reconnect-nodes.ts';
 
 let fixture: HealthFixture;
@@ -90,4 +90,14 @@ it.each([
     await db.updateTable('agent_commands').set(ended).where('node_id', '=', validator.nodeId).execute();
   });
   expect(sent).toHaveLength(count);
+});
+
+it('restarts a validator without peers after the rollback of a sentry that had passed its check', async () => {
+  const sent = await restartsAfter(async ({ validator, check, row }) => {
+    await validator.report({ ...signs('SS'), metrics: metricsOf({ peers: 0 }) });
+    await validator.set({ application_health: 'degraded', sync_status: 'stalled', height: 1 });
+    await check({ status: 'passed', reasons: '[{"code": "health_passed"}]' });
+    await row({ status: 'rolled_back' });
+  });
+  expect(sent).toHaveLength(1);
 });

@@ -11,6 +11,7 @@ import { appendEvent, nodeSubject } from '../../events/append-event.ts';
 import type { Reconciler } from '../../feature/feature.ts';
 import { IS_AT_HALT_HEIGHT, IS_IN_HALT_RESTART } from '../../nodes/down-as.ts';
 import { isAmong, loadConditions } from '../../nodes/node-conditions.ts';
+import { HAS_NO_PEERS } from '../../nodes/node-readings.ts';
 import { loadCommandSettings, type SettingsSource, wireBudgets } from '../release/upgrade-command.ts';
 
 /** A command that its host gets later rests on stale facts. */
@@ -90,7 +91,8 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
       join nodes sentry on sentry.id = v.node_id and sentry.node_type = ${SENTRY}
       join nodes n on n.chain_profile_id = sentry.chain_profile_id
       join node_components c on c.node_id = n.id and c.binary_name = v.binary_name
-     where v.ended_at > ${recently} and 'validator_cut_off' in (v.reasons -> 0 ->> 'code', v.watch_reason ->> 'code')
+     where v.ended_at > ${recently} and n.height_grew_at < now() - interval '10 seconds'
+       and ('validator_cut_off' in (v.reasons -> 0 ->> 'code', v.watch_reason ->> 'code') or ${HAS_NO_PEERS})
        and (rn.status = 'rolled_back' or rn.status = 'failed' and rn.upgrade_phase = 'ROLLED_BACK')
        and n.height_grew_at between greatest(${recently}, v.since - interval '2 minutes') and rn.ended_at
        and c.main_pid > 0 and not ${IS_AT_HALT_HEIGHT} and not ${IS_IN_HALT_RESTART}

@@ -1,5 +1,5 @@
-import type { LostPeer } from '@hoodcloud/domain/health/health-input';
 import { SENTRY } from '@hoodcloud/domain/node/node-types';
+import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
@@ -8,15 +8,33 @@ import { PEERS_OF_PART } from '../nodes/node-readings.ts';
 import { SAMPLE } from './load-witnesses.ts';
 import type { OpenValidation } from './open-validations.ts';
 
+/** See `HealthInput.validatorDoubt`. */
+export async function loadValidatorDoubt(db: Db, check: OpenValidation, now: Date): Promise<Reason | undefined> {
+  return (await unseenValidator(db, check, now)) ?? lostPeer(db, check, now);
+}
+
+/** A validator that was signing when its agent fell silent. After a day, it must not hold up every sentry any longer. */
+async function unseenValidator(db: Db, check: OpenValidation, now: Date): Promise<Reason | undefined> {
+  const { rows } = await sql<{ validator: string }>`
+    select min(n.name) filter (where n.signing ->> 'status' = 'signing') as validator from nodes n
+     where n.chain_profile_id = ${check.chainProfileId} and n.removed_at is null and ${SIGNS}
+       and n.last_heartbeat_at > ${new Date(check.since)}::timestamptz - interval '1 day'
+     group by coalesce(nullif(n.signing #>> '{keys,identity}', ''), n.id::text)
+    having bool_or(n.signing ->> 'status' = 'signing')
+       and not bool_or(${onlineAt(now)} and n.last_heartbeat_at > ${new Date(check.since)} and n.application_health <> 'critical')
+     order by 1 limit 1`.execute(db);
+  return rows[0] && reason('validator_unseen', rows[0]);
+}
+
 /**
  * A validator that has fewer peers than before a sentry's upgrade, although enough sentries are up. Nodes report only
  * how many peers they have, so one that had no more than its chain has sentries is taken to stand behind those.
  */
-export async function loadLostPeer(db: Db, check: OpenValidation, now: Date): Promise<LostPeer | undefined> {
+async function lostPeer(db: Db, check: OpenValidation, now: Date): Promise<Reason | undefined> {
   const ofChain = sql`n.chain_profile_id = ${check.chainProfileId} and n.removed_at is null`;
   const startedAt = sql`(select rn.started_at from health_validations v
     join rollout_nodes rn on rn.id = v.rollout_node_id where v.id = ${check.id})`;
-  const { rows } = await sql<LostPeer>`
+  const { rows } = await sql<{ validator: string; before: number; peers: number }>`
     select n.name as validator, earlier.least as before, since.most as peers
       from (select n.id, n.name from nodes n where ${ofChain} and ${SIGNS} and ${onlineAt(now)} limit ${SAMPLE}) n,
            (select count(*) as total, count(*) filter (where n.state <> 'down' and ${onlineAt(now)}) as up
@@ -25,7 +43,7 @@ export async function loadLostPeer(db: Db, check: OpenValidation, now: Date): Pr
            lateral ${latestPeers(sql`> ${new Date(check.since)}`)} since
      where earlier.least <= sentries.total and since.most < least(earlier.least, sentries.up)
      order by n.name limit 1`.execute(db);
-  return rows[0];
+  return rows[0] && reason('validator_lost_peer', rows[0]);
 }
 
 /** The range of the peer count of the node `n` in its last few heartbeats of that time. */

@@ -1,0 +1,58 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, expect, it } from 'vitest';
+import { chainHealth, HealthFixture } from '../testing/health/health-fixture.ts';
+import { ChainEvaluators } from './chain-evaluators.ts';
+import { healthValidation } from './health-validation.ts';
+
+const fixture = await HealthFixture.create();
+afterAll(() => fixture.dispose());
+
+const signing = (identity, status = 'signing') => JSON.stringify({ standing: 'active', status, keys: { identity } });
+
+async function checkOfSentry({ before = 2, after = 2, state = 'healthy', row = {}, other = '' }) {
+  const { db, services } = fixture;
+  const chain = { chain_profile_id: randomUUID() };
+  const aNode = (more) => fixture.node({ ...chain, state: 'healthy', last_heartbeat_at: fixture.at(60), ...more });
+  const sentry = await aNode({ node_type: 'sentry' });
+  await aNode({ node_type: 'sentry', state });
+  if (other) await aNode({ signing: signing(other) });
+  const validator = await aNode({ signing: signing('AA'), ...row });
+  const { id, rollout_id, rollout_node_id } = await fixture.validationRow(await fixture.validation(sentry.nodeId));
+  await db
+    .updateTable('rollouts')
+    .set({ ...chain, status: 'running', ended_at: null })
+    .where('id', '=', rollout_id)
+    .execute();
+  await db
+    .updateTable('rollout_nodes')
+    .set({ started_at: fixture.at(1) })
+    .where('id', '=', rollout_node_id)
+    .execute();
+  await fixture.beats(sentry, 5, 60, (height) => ({ judged: { height } }));
+  await fixture.beats(validator, -30, 60, (at) => ({
+    component: { metrics: [{ name: 'comet_peers', value: at < 1 ? before : after }] },
+  }));
+  await healthValidation(services, new ChainEvaluators(async () => chainHealth(), services.log)).run(fixture.at(61));
+  const { codes, stalled_at } = await fixture.validationRow(id);
+  return `${stalled_at ? 'stalled ' : ''}${codes}`;
+}
+
+const offline = { last_heartbeat_at: fixture.zero };
+
+it.each([
+  ['has not come back to it', { after: 1 }, 'stalled validator_lost_peer'],
+  ['has come back', {}, 'health_passed'],
+  ['did not use it before', { before: 1, after: 1 }, 'health_passed'],
+  ['has lost the other sentry, which is down', { after: 1, state: 'down' }, 'health_passed'],
+  ['has public peers, which come and go', { before: 9, after: 1 }, 'health_passed'],
+  ['does not report', { row: offline, other: 'BB' }, 'stalled validator_unseen'],
+  ['does not report, while a standby has its key', { row: offline, other: 'AA' }, 'health_passed'],
+  [
+    'had stopped before its last report',
+    { row: { ...offline, signing: signing('AA', 'not_signing') } },
+    'health_passed',
+  ],
+  ['has not reported for days', { row: { last_heartbeat_at: fixture.at(-200_000) } }, 'health_passed'],
+])('the check of one of two sentries, whose validator %s', async (_, fleet, verdict) => {
+  expect(await checkOfSentry(fleet)).toBe(verdict);
+});
