@@ -35,21 +35,21 @@ async function lostPeer(db: Db, check: OpenValidation, now: Date): Promise<Reaso
   const startedAt = sql`(select rn.started_at from health_validations v
     join rollout_nodes rn on rn.id = v.rollout_node_id where v.id = ${check.id})`;
   const { rows } = await sql<{ validator: string; before: number; peers: number }>`
-    select n.name as validator, earlier.least as before, since.most as peers
+    select n.name as validator, earlier.peers as before, since.peers
       from (select n.id, n.name from nodes n where ${ofChain} and ${SIGNS} and ${onlineAt(now)} limit ${SAMPLE}) n,
            (select count(*) as total, count(*) filter (where n.state <> 'down' and ${onlineAt(now)}) as up
               from nodes n where ${ofChain} and n.node_type = ${SENTRY}) sentries,
            lateral ${latestPeers(sql`< ${startedAt}`)} earlier,
            lateral ${latestPeers(sql`> ${new Date(check.since)}`)} since
-     where earlier.least <= sentries.total and since.most < least(earlier.least, sentries.up)
+     where earlier.peers <= sentries.total and since.peers < least(earlier.peers, sentries.up)
      order by n.name limit 1`.execute(db);
   return rows[0] && reason('validator_lost_peer', rows[0]);
 }
 
-/** The range of the peer count of the node `n` in its last few heartbeats of that time. */
+/** The median over the last heartbeats of the node `n` in that time, because a peer that refuses it counts for a moment. */
 function latestPeers(when: RawBuilder<unknown>): RawBuilder<unknown> {
   return sql`(
-    select min(${PEERS_OF_PART}) as least, max(${PEERS_OF_PART}) as most
+    select percentile_disc(0.5) within group (order by ${PEERS_OF_PART}) as peers
       from (select components from node_heartbeats
              where node_id = n.id and received_at ${when} order by received_at desc limit 4) h,
            jsonb_array_elements(h.components) as part)`;
