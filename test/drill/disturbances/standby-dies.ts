@@ -14,7 +14,7 @@ export const disturbance: Disturbance = {
     const ends = [run.declare('impaired', 'standby'), run.declare('interrupted', 'standby')];
     await host('standby').sh(runtime.failAndDisable);
     return async () => {
-      await host('standby').sh(runtime.start);
+      await host('standby').sh(`${runtime.enable}; ${runtime.start}`);
       for (const end of ends) end();
     };
   },

@@ -29,6 +29,7 @@ export interface Runtime {
   readonly up?: string;
   /** It goes on running, but would not start at boot. */
   readonly disable: string;
+  readonly enable: string;
   /** The node dies, and is then kept from starting by itself. */
   readonly failAndDisable: string;
   /** Ends as soon as the agent keeps the node from starting. */
@@ -52,6 +53,7 @@ export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
     start: `systemctl start ${unit}`,
     stop: `systemctl stop ${unit}`,
     disable,
+    enable: `systemctl enable -q ${unit}`,
     failAndDisable: `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' >${dropIn}/give-up.conf
       ${disable}; systemctl kill -s KILL ${unit} || true
       sleep 1; rm ${dropIn}/give-up.conf; systemctl daemon-reload`,
@@ -97,6 +99,7 @@ export async function compose(forkd: Forkd, lab: HostLab, registry: TestRegistry
     down: `docker-compose -f ${COMPOSE_FILE} down`,
     up: `docker-compose -f ${COMPOSE_FILE} up -d`,
     disable,
+    enable: 'docker update --restart=unless-stopped forkd',
     // Docker would record its own `kill` as a stop by hand.
     failAndDisable: `${disable}; pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`,
     awaitHold: `until grep -qs 'heldPolicy": *{' /var/lib/hoodcloud/docker/forkd/service.json; do sleep 0.05; done`,
