@@ -44,6 +44,26 @@ it('a crash after the check opens an incident that names the rollout and offers 
   expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toMatchObject([{ regressedAt: expect.any(Number) }]);
 });
 
+it('one crash is one page, although each component of a group has a watch', async () => {
+  const node = await aNode();
+  for (const _ of [1, 2]) {
+    const { rollout_node_id } = await passedCheck(node);
+    await fixture.db
+      .updateTable('rollout_nodes')
+      .set({ status: 'succeeded' })
+      .where('id', '=', rollout_node_id)
+      .execute();
+  }
+  await node.report({ restarts: 1 });
+  await node.watch();
+  const incidents = await fixture.db
+    .selectFrom('incidents')
+    .select('severity')
+    .where('node_id', '=', node.nodeId)
+    .execute();
+  expect(incidents.map(({ severity }) => severity).sort()).toEqual(['critical', 'warning']);
+});
+
 it('lag holds the rollout until it is over, and nothing counts once the watch has ended', async () => {
   const node = await aNode();
   const { rollout_id } = await passedCheck(node);

@@ -135,7 +135,8 @@ function record(db: Database, check: OpenValidation, suspect: Suspect, verdict: 
     await openIncident(tx, {
       category: 'upgrade_regressed',
       // A validator that is cut off has paged somebody by itself.
-      severity: verdict.reason.code === 'validator_cut_off' ? 'warning' : 'critical',
+      severity:
+        verdict.reason.code === 'validator_cut_off' || (await hasJustPaged(tx, nodeId)) ? 'warning' : 'critical',
       nodeId,
       rolloutId,
       dedupeKey: `upgrade_regressed:${id}`,
@@ -150,6 +151,15 @@ function record(db: Database, check: OpenValidation, suspect: Suspect, verdict: 
     });
     return true;
   });
+}
+
+/** Each component of a group has a watch of its own, and they all see the same trouble. */
+async function hasJustPaged(tx: Db, nodeId: string): Promise<boolean> {
+  const { rows } = await sql`
+    select from incidents
+     where node_id = ${nodeId} and status <> 'resolved' and category = 'upgrade_regressed' and severity = 'critical'
+       and created_at > now() - interval '1 minute'`.execute(tx);
+  return rows.length > 0;
 }
 
 function adviceOf(check: OpenValidation, { groupId }: Suspect): string {
