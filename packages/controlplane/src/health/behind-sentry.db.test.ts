@@ -9,7 +9,15 @@ afterAll(() => fixture.dispose());
 
 const signing = (identity, status = 'signing') => JSON.stringify({ standing: 'active', status, keys: { identity } });
 
-async function checkOfSentry({ before = 2, after = 2, backAt = 0, state = 'healthy', row = {}, other = '' }) {
+async function checkOfSentry({
+  before = 2,
+  after = 2,
+  backAt = 0,
+  sync_status = 'synced',
+  state = 'healthy',
+  row = {},
+  other = '',
+}) {
   const { db, services } = fixture;
   const chain = { chain_profile_id: randomUUID() };
   const aNode = (more) => fixture.node({ ...chain, state: 'healthy', last_heartbeat_at: fixture.at(60), ...more });
@@ -28,7 +36,7 @@ async function checkOfSentry({ before = 2, after = 2, backAt = 0, state = 'healt
     .set({ started_at: fixture.at(1) })
     .where('id', '=', rollout_node_id)
     .execute();
-  await fixture.beats(sentry, 5, 60, (height) => ({ judged: { height } }));
+  await fixture.beats(sentry, 5, 60, (height) => ({ judged: { height, sync_status } }));
   await fixture.beats(validator, -30, 60, (at) => ({
     component: { metrics: [{ name: 'comet_peers', value: at < 1 || at === backAt ? before : after }] },
   }));
@@ -42,6 +50,7 @@ const offline = { last_heartbeat_at: fixture.zero };
 it.each([
   ['has not come back to it', { after: 1 }, 'stalled validator_lost_peer'],
   ['is accepted and dropped again', { after: 1, backAt: 60 }, 'stalled validator_lost_peer'],
+  ['has not come back while it syncs', { after: 1, sync_status: 'syncing' }, 'stalled validator_lost_peer'],
   ['has come back', {}, 'health_passed'],
   ['did not use it before', { before: 1, after: 1 }, 'health_passed'],
   ['has lost the other sentry, which is down', { after: 1, state: 'down' }, 'health_passed'],

@@ -209,6 +209,8 @@ function bySigning(
   if (proof?.kind === 'missed') return { kind: 'failed', reasons: [proof.reason] };
   const worse = standsStill || policy.isRollback ? null : byComparison(answered, input);
   if (proof?.kind === 'pending' && worse?.kind !== 'failed') {
+    if (worse?.kind === 'stalled' && isCatchingUp(last))
+      return { kind: 'stalled', reasons: [...worse.reasons, proof.reason] };
     const isSlow = isCatchingUp(last) || baseline?.signing?.unit === 'epoch';
     const syncedAt = answered.findLast(isCatchingUp) ?? answered[0] ?? last;
     const until = isSlow ? input.commandEndedAt + policy.catchUpMs : syncedAt.receivedAt + policy.waitMs + SIGNATURE_MS;

@@ -53,6 +53,14 @@ describe('a validator that signed before', () => {
     expect(outcome(upgrade(after, { others: 'none' }, 90))).toMatch(/^stalled .*waiting_for_signature/);
   });
 
+  test('stalls for its signature within minutes if it syncs more slowly than its chain grows', () => {
+    const { readingAt } = validator(missing(0), { currentTurn: null });
+    const after = {
+      readingAt: (at) => ({ ...readingAt(at), syncStatus: 'syncing', height: 995 + Math.floor(at / 4) }),
+    };
+    expect(outcome(upgrade(after, {}, 120))).toBe('stalled falls_behind waiting_for_signature');
+  });
+
   test('fails at its first answer with another key', () => {
     const checked = upgrade(validator(notDue, { keys: { identity: 'BB', count: 1 }, standing: 'inactive' }));
     expect([outcome(checked), checked.at]).toEqual(['failed keys_changed', 1]);

@@ -104,15 +104,13 @@ export function silencesValidator(
     .filter(({ signedAt, signing }) => signedAt >= stoppedAt(input) - STALL_TOLERANCE_MS && !hasLostKeys(signing))
     .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one));
   const victim = silenced.find(hasNoBlocks) ?? silenced[0];
-  if (!last || isCatchingUp(last)) return null;
-  const servesSince = (answered.findLast(isCatchingUp) ?? answered[0] ?? last).receivedAt;
-  const patience = servesSince - stoppedAt(input) > BRIEF_MS || input.reconnectedAt ? REDIAL_MS : RECONNECT_MS;
-  const hasHadTime = input.now - servesSince >= patience;
-  if (!victim) {
-    const { validatorDoubt, silenceCountsFrom = 0 } = input;
-    const isCertain = hasHadTime && input.now - silenceCountsFrom >= RECONNECT_MS;
+  if (!last || !victim || isCatchingUp(last)) {
+    const { validatorDoubt, silenceCountsFrom = 0, now } = input;
+    // A node accepts peers while it still catches up.
+    const isCertain = hasHadTime(Math.max(answered[0]?.receivedAt ?? now, silenceCountsFrom), input);
     return validatorDoubt ? { reason: validatorDoubt, hasNoBlocks: false, isCertain } : null;
   }
+  const servesSince = (answered.findLast(isCatchingUp) ?? answered[0] ?? last).receivedAt;
   const silentSince = Math.max(
     hasNoBlocks(victim) ? input.now - victim.stillMs : victim.signedAt,
     input.silenceCountsFrom ?? 0,
@@ -123,6 +121,11 @@ export function silencesValidator(
       cause: victim.signing.cause ?? 'it gets no new blocks',
     }),
     hasNoBlocks: hasNoBlocks(victim),
-    isCertain: input.now - silentSince >= RECONNECT_MS && hasHadTime,
+    isCertain: input.now - silentSince >= RECONNECT_MS && hasHadTime(servesSince, input),
   };
+}
+
+/** Whether a validator has had time to find a node that has served it since then. */
+function hasHadTime(since: number, input: HealthInput): boolean {
+  return input.now - since >= (since - stoppedAt(input) > BRIEF_MS || input.reconnectedAt ? REDIAL_MS : RECONNECT_MS);
 }
