@@ -1,6 +1,5 @@
+import { SENTRIES } from '../lab/fleet.ts';
 import type { Disturbance } from '../run/scenario.ts';
-
-const SENTRIES = ['sentry-1', 'sentry-2'];
 
 /** While one sentry is checked, the other and the RPC node are stopped. Only that sentry still sees the chain by itself. */
 export const disturbance: Disturbance = {

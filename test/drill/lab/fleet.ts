@@ -15,7 +15,7 @@ export const CHAIN = 'forkd-1';
 
 /** Other operators' validators, which make blocks without ours. One alone would often commit before ours had voted. */
 const OTHERS = ['other-1', 'other-2'];
-const SENTRIES = ['sentry-1', 'sentry-2'];
+export const SENTRIES = ['sentry-1', 'sentry-2'];
 const OURS = ['validator', 'standby', ...SENTRIES, 'rpc'];
 /** It has no node until a disturbance adds one. */
 export const SPARE = 'spare';
