@@ -7,6 +7,7 @@ export const disturbance: Disturbance = {
   circumstances: [],
   async begin(run, host) {
     run.history.releases['v1.0.5'] = 'bad';
+    run.history.crashing?.push('v1.0.5');
     const takeBack = await run.fleet.runtime.replace(host, { Release: 'v1.0.5', Trait: 'crashes-at-once' });
     return () => host.sh(takeBack);
   },

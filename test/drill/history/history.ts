@@ -5,6 +5,8 @@ export interface History {
   validatorKey: string;
   /** By version. */
   readonly releases: Record<string, Quality>;
+  /** The versions that keep crashing. */
+  readonly crashing?: string[];
   readonly samples: Sample[];
   readonly deeds: Deed[];
   readonly spans: Span[];
@@ -141,5 +143,14 @@ export interface Span {
 }
 
 export function emptyHistory(scenario: string): History {
-  return { scenario, validatorKey: '', releases: {}, samples: [], deeds: [], spans: [], notifications: [] };
+  return {
+    scenario,
+    validatorKey: '',
+    releases: {},
+    crashing: [],
+    samples: [],
+    deeds: [],
+    spans: [],
+    notifications: [],
+  };
 }

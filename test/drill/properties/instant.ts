@@ -129,7 +129,7 @@ export class Instant {
     if (node.height === null) return 'down';
     if (height - node.height > BEHIND_BLOCKS) return 'behind';
     // On any other release, a restart is the operator's or the agent's.
-    const mayCrash = this.qualityOf(release) === 'bad' && this.history.scenario.includes('crashes-');
+    const mayCrash = this.history.crashing?.includes(release ?? '');
     if (mayCrash && at - restartedAt < CRASH_MEMORY_SECONDS) return 'crashing';
     const isMissing = votes.replaceAll('.', '').length >= MISSED_BLOCKS && !this.troubles.has('chain');
     return isMissing && node.keyFile?.startsWith(this.history.validatorKey) ? 'missing blocks' : null;

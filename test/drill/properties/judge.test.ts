@@ -6,7 +6,7 @@ import { judge, PROPERTIES } from './judge.ts';
 const DOWN = { process: null, release: null, height: null, loadedKey: null };
 const INCIDENT = { id: 'i', category: 'upgrade_failed', severity: 'critical', node: 'rpc', summary: 'It is down.' };
 const FORK = { fork: { height: 110, release: 'v2.0.0' } };
-const BAD = { scenario: 'crashes-later', releases: { 'v1.0.1': 'bad' } };
+const BAD = { crashing: ['v1.0.1'], releases: { 'v1.0.1': 'bad' } };
 const span = (circumstance, node?, to?) => ({ spans: [{ circumstance, node, from: 20, to }] });
 const command = (fields) => ({ deeds: [{ at: 31, text: 'hoodctl', ...fields }] });
 const notified = (type) => ({ notifications: [{ at: 30, type }] });
@@ -113,10 +113,10 @@ const PLANTED = [
 
 describe('the properties', () => {
   it.each([
-    ['crashes-later', true],
-    ['refuses-peers', false],
-  ])('take a restart on the release %s for a crash: %s', (scenario, isCrash) => {
-    const faults = faultsOf(historyWith(rpc({ process: '2' }), { ...BAD, scenario }));
+    [true, ['v1.0.1']],
+    [false, []],
+  ])('take a restart for a crash only on a release that crashes: %s', (isCrash, crashing) => {
+    const faults = faultsOf(historyWith(rpc({ process: '2' }), { ...BAD, crashing }));
     expect(faults.includes('called-healthy')).toBe(isCrash);
   });
 

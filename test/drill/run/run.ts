@@ -125,6 +125,7 @@ export class Run {
       ...(kind === 'old-build' ? { Version: FIRST.Release } : build),
     });
     this.history.releases[version] = RELEASES[kind];
+    if (kind === 'crashes-at-once' || kind === 'crashes-later') this.history.crashing?.push(version);
     const notes = migrates ? ['--migration', 'breaking', '--recovery-plan', 'resync', '--acknowledge-state-risk'] : [];
     return ['hoodctl', 'upgrade', CHAIN, version, '--component', 'forkd', ...source, ...notes, ...HEALTH_WAIT, '--yes'];
   }
