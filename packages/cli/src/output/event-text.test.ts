@@ -55,3 +55,8 @@ it.each(['health_passed', 'passed_no_worse', 'passed_syncing'] as const)(
     expect(renderEvent(left, 'UTC')).toContain('maintenance ended · ');
   },
 );
+
+it('does not call a node healthy in the line that says why its upgrade was undone', () => {
+  const undone = { reason: reasonView('health_regressed'), data: { from: 'maintenance', to: 'healthy' } };
+  expect(renderEvent({ ...event, kind: 'node_state_changed', ...undone }, 'UTC')).toContain('maintenance ended · ');
+});

@@ -30,6 +30,7 @@ export function happeningText({ kind, data, reason }: EventView): string {
   if (kind.endsWith('_control_ordered')) return `${words(data.kind ?? data.control ?? 'action')} requested`;
   if (kind === 'node_state_changed' && to) {
     if (to === 'maintenance') return 'maintenance started';
+    if (to === 'healthy' && data.from === 'maintenance') return 'maintenance ended';
     // A node that passed its check is `syncing` only until its next heartbeat.
     if (to === 'syncing' && /^(health_passed$|passed_)/.test(reason?.code ?? '')) return 'maintenance ended';
     const isUnread = to === 'syncing' && reason?.params.sync_status !== 'syncing';

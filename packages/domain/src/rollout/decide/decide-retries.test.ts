@@ -79,6 +79,13 @@ describe('the end of a rollout that skipped nodes', () => {
     expect(severityOf(why)).toBe('warning');
   });
 
+  it.each([
+    ['passed_on_halted_chain', 'Not confirmed by a block, because the chain had halted: z.'],
+    ['passed_by_operator', 'Accepted without a passed health check: z.'],
+  ])('names a node that ended as %s', (statusReason, text) => {
+    expect(messageOf(allNodesEnded([{ ...ended('z', 'succeeded'), statusReason }]))).toContain(text);
+  });
+
   it('adds nothing for nodes that run the target already', () => {
     expect(messageOf(allNodesEnded(done))).toBe('All nodes have finished: 1 succeeded, 1 skipped.');
     expect(severityOf(allNodesEnded(done))).toBe('info');

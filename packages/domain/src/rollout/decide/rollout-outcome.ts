@@ -79,13 +79,13 @@ function exceptions(rows: Rows, troubled: readonly TroubledNode[] = []): Reason[
   const left = rows.filter(isLeftOut);
   const regressedIds = new Set(troubled.flatMap(({ nodeId, regressedAt }) => (regressedAt === null ? [] : nodeId)));
   const regressed = rows.filter((row) => row.status === 'succeeded' && regressedIds.has(row.nodeId));
+  const endedAs = (...codes: readonly string[]): Rows => rows.filter((row) => codes.includes(row.statusReason ?? ''));
   const others = [
     ...listed('Failed', rows.filter(isFailure)),
     ...listed('Went wrong after a health check', regressed),
-    ...listed(
-      'Down since before a fork, and left on the binary that syncs to it',
-      rows.filter((row) => BEFORE_FORK.some((code) => code === row.statusReason)),
-    ),
+    ...listed('Down since before a fork, and left on the binary that syncs to it', endedAs(...BEFORE_FORK)),
+    ...listed('Not confirmed by a block, because the chain had halted', endedAs('passed_on_halted_chain')),
+    ...listed('Accepted without a passed health check', endedAs('passed_by_operator')),
     ...leftStopped(rows),
   ];
   if (left.length === 0) return detail(others);
