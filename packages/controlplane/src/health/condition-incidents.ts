@@ -2,6 +2,7 @@ import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { alertOf } from '@hoodcloud/domain/node-health/node-alerts';
 import { problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { isCutOff } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
 import { groupBy } from '../db/batched.ts';
 import type { Db } from '../db/database.ts';
@@ -37,11 +38,14 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
         haltedChains: new Set(halts.flatMap(({ chain, isExcused }) => (isExcused ? [] : (chain ?? [])))),
         offlineHosts: groupBy(silent, (node) => hostOf(node).id),
       };
+      const cutOff = members.filter(
+        (one) => isCutOff(one.signing) && one.conditions.Signing?.status === 'false' && !one.isReplaced,
+      );
       const findings = [
         ...halts,
         ...(await validatorFindings(db, incidents, suspects, around)),
         ...hostFindings(around),
-        ...members.flatMap((node) => nodeFinding(db, node, around)),
+        ...members.flatMap((node) => nodeFinding(db, node, around, cutOff)),
       ];
       const unwell = new Set(
         members.filter((one) => problemOf(one.conditions) && one.downAs !== 'standby').map(({ id }) => id),
@@ -56,7 +60,8 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
   };
 }
 
-function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings): Finding[] {
+/** @param cutOff the validators that get no blocks. The page of one stands for the nodes that are stuck where it is */
+function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutOff: readonly Suspect[]): Finding[] {
   const { id, name, conditions } = node;
   const alert = alertOf(conditions);
   const hasOtherIncident = isInDoubt(node) || node.hasUpgradePage || haltedChains.has(node.chain);
@@ -64,6 +69,8 @@ function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings): Fin
   if (alert === null || hasOtherIncident || isPlanned) return [];
   // A node that has never answered is being set up.
   const severity = node.height === null ? 'warning' : alert.severity;
+  const isBeside = ({ chain, height }: Suspect): boolean =>
+    chain === node.chain && Math.abs((height ?? 0) - (node.height ?? 0)) <= 1;
   return [
     {
       category: 'node_unhealthy',
@@ -73,6 +80,7 @@ function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings): Fin
       summary: `${name} is not healthy. ${messageOf(alert.reason)} See hoodctl node show ${name}.`,
       reason: alert.reason,
       lastsMs: alert.lastsMs,
+      isExcused: alert.when === 'sync_stalled' && cutOff.some(isBeside),
       isAccepted: async (resolved) => !(await wasHealthySince(db, resolved)),
     },
   ];

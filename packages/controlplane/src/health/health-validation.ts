@@ -93,7 +93,8 @@ async function evaluate(
   const verdict = input === seen ? asSeen : evaluateHealth(input);
   // Without a profile only the process is checked, which can fail a node but is not enough to pass it.
   if (verdict.kind === 'healthy' && chain === null) return { kind: 'stalled', reasons: [reason('profile_missing')] };
-  if (verdict.kind === 'healthy' && input.policy.isSentry) {
+  const { isSentry, isRollback, kind } = input.policy;
+  if (verdict.kind === 'healthy' && isSentry && !isRollback && kind !== 'fork') {
     const validatorDoubt = await loadValidatorDoubt(db, validation, new Date(input.now));
     if (validatorDoubt) return evaluateHealth({ ...input, validatorDoubt });
   }

@@ -174,6 +174,7 @@ function judgeOne(
   const isStuck = stalled || standsStill(own, facts.maxBlockIntervalMs && tolerance, node.now);
   const isCutOff = seen.height !== null && standsStill(own, CUT_OFF_MS, node.now);
   const leftBehind = isCutOff ? Math.max((bestHeight ?? 0) - (own.height ?? 0), seen.behind ?? 0) : 0;
+  // However much lag its profile allows, the signatures that a node sees so far behind are not current.
   const isFarBehind = isLagging(lagOf(seen, bestHeight) ?? 0, blockIntervalMs);
   const signing = signingOf(heartbeat.components, seen, { isStuck, leftBehind, isFarBehind, previous: node.signing });
   node.signing = signing;

@@ -8,6 +8,7 @@ import type { Db } from '../db/database.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
 import { HAS_NO_PEERS } from '../nodes/node-readings.ts';
+import type { OpenValidation } from './open-validations.ts';
 
 /** Node IDs are random, so the first ones are a fair sample of a large fleet. */
 export const SAMPLE = 101;
@@ -57,9 +58,14 @@ export async function loadWitnesses(
  */
 export async function loadPeerHeights(
   db: Db,
-  { rolloutId, chainProfileId: chain }: { readonly rolloutId: string; readonly chainProfileId: string },
-  clock: WitnessClock,
+  {
+    rolloutId,
+    chainProfileId: chain,
+    blockIntervalMs,
+  }: Pick<OpenValidation, 'rolloutId' | 'chainProfileId' | 'blockIntervalMs'>,
+  when: Omit<WitnessClock, 'blockIntervalMs'>,
 ): Promise<PeerHeights | null> {
+  const clock = { ...when, blockIntervalMs };
   const load = async (only = sql`true`) => [
     ...((await loadWitnesses(db, [chain], new Date(clock.now), only)).get(chain)?.values() ?? []),
   ];

@@ -9,6 +9,7 @@ import { chainHealth, HealthFixture, NEW, OLD } from '../testing/health/health-f
 import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { conditionIncidents } from './condition-incidents.ts';
+import { loadPeerHeights } from './load-witnesses.ts';
 
 let fixture: HealthFixture;
 let chain: string;
@@ -275,6 +276,9 @@ it.each([
     await sentry.report({ metrics: metricsOf({ peers: 9, height }) });
     await validator.report({ ...signs('SS'), ...stuck });
     expect((await validator.incidents()).map(({ category }) => category)).toEqual(categories);
+    const clock = { now: Date.now(), maxBlockIntervalMs: 20_000 };
+    const check = { rolloutId: randomUUID(), chainProfileId: chain, blockIntervalMs: 2000 };
+    expect((await loadPeerHeights(fixture.db, check, clock)).bestHeight).toBe(categories.length > 0 ? height : 5);
   },
 );
 
@@ -285,4 +289,16 @@ it('the page of a silent validator stays open if it returns with signatures from
   const [{ id }] = await node.incidents();
   await node.report({ ...validator('AA', 'SSSS'), ...at(80) });
   expect(await node.incidents(0)).toMatchObject([{ id }]);
+});
+
+it('a standby that is cut off together with its validator pages only if it stays behind alone', async () => {
+  const [signer, standby] = [await aNode(validator('AA')), await aNode()];
+  for (const node of [signer, standby]) await node.set({ height_grew_at: fixture.zero });
+  for (const _ of [1, 2, 3]) await aNode(at(100));
+  await signer.report(validator('AA'));
+  await standby.report({});
+  const paged = async () => (await pages(signer, 60)).filter(({ severity }) => severity === 'critical');
+  expect(await paged()).toMatchObject([{ node_id: signer.nodeId }]);
+  await signer.report({ ...validator('AA', 'SSSS'), ...at(100) });
+  expect(await paged()).toMatchObject([{ node_id: standby.nodeId }]);
 });
