@@ -29,6 +29,7 @@ export interface StoredReading {
     readonly halt_notice?: { readonly height: string; readonly plan_name: string };
   };
   readonly judged: Partial<Evaluation>;
+  readonly lag?: number | null;
 }
 
 const RUNTIME_HEALTHS: Readonly<Record<string, HealthReading['runtimeHealth']>> = {
@@ -47,14 +48,14 @@ export function readingsOf(when: RawBuilder<unknown>): RawBuilder<unknown> {
     select jsonb_agg(jsonb_build_object(
              'received_at', extract(epoch from h.received_at)::float8 * 1000, 'session_id', h.session_id,
              'report', part.value - '{metrics,config_checksums,metrics_error,value_errors,installed_checksum}'::text[],
-             'judged', h.judged)) as readings
+             'judged', h.judged, 'lag', h.lag)) as readings
       from node_heartbeats h, jsonb_array_elements(h.components) as part
      where h.node_id = v.node_id and ${when} and part.value ->> 'binary_name' = v.binary_name
        and (v.binary_name = ${AGENT_BINARY_NAME} or not jsonb_path_exists(h.components,
              '$[*].metrics_error ? (@ starts with $text)', jsonb_build_object('text', ${UNREADABLE}::text)))`;
 }
 
-export function toReading({ received_at, session_id, report, judged }: StoredReading): HealthReading {
+export function toReading({ received_at, session_id, report, judged, lag = null }: StoredReading): HealthReading {
   const { components = [] } = judged;
   const own = components.find(({ binary_name }) => binary_name === report.binary_name) ?? judged;
   const probed = components.filter(
@@ -75,6 +76,7 @@ export function toReading({ received_at, session_id, report, judged }: StoredRea
     height: own.height ?? null,
     nodeHeight: judged.height ?? null,
     lagging: judged.lagging ?? false,
+    lag,
     ready: own.ready ?? null,
     probeError: own.error ?? null,
     referenceHeight: report.reference_height === undefined ? null : Number(report.reference_height),

@@ -24,6 +24,8 @@ export interface HealthReading {
   readonly nodeHeight?: number | null;
   /** Its node calls itself synced, but is far behind its chain. */
   readonly lagging?: boolean;
+  /** How many blocks its node was behind when the heartbeat arrived; null or omitted if unknown. */
+  readonly lag?: number | null;
   /** Whether `ready_expression` holds; null when the chain has none or its metrics are missing. */
   readonly ready: boolean | null;
   /** Why the health or the height is unknown: a timeout, a status, a size, a missing series. */

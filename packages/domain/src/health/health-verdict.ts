@@ -17,13 +17,13 @@ import {
   sinceContact,
 } from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
-import { type HeightProgress, heightProgress } from './height-progress.ts';
+import { type HeightProgress, heightProgress, standstillMs } from './height-progress.ts';
 import { passReason } from './pass-reason.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
 import { readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
-import { fallsBehind, missesMore, silencesValidator } from './worse-than-others.ts';
+import { fallsBehind, lostGround, missesMore, type Suspicion, silencesValidator } from './worse-than-others.ts';
 
 export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
 
@@ -193,7 +193,11 @@ function byHeight(answered: readonly HealthReading[], last: HealthReading, input
   if (progress.kind === 'stalled') return { kind: 'failed', reasons: [reason('sync_stalled', { height }), ...causes] };
   // The gate for a halted chain holds the next batch, but only a profile with a longest block interval has that gate.
   const gated = progress.kind === 'chain_halted' && !patient && input.chain.maxBlockIntervalMs !== null;
-  return gated ? bySigning(answered, last, input, progress) : { kind: 'stalled', reasons: waiting };
+  // Only new blocks can clear up what was suspected before the halt.
+  const suspected = policy.isRollback ? [] : suspicions(answered, input).map((one) => one.reason);
+  return gated && suspected.length === 0
+    ? bySigning(answered, last, input, progress)
+    : { kind: 'stalled', reasons: [...suspected, ...waiting] };
 }
 
 /** Everything else passes, so a validator's signatures decide. No signature can be expected of a halted chain. */
@@ -231,7 +235,7 @@ function bySigning(
 /** The node works, but may be worse than before, or may have silenced a validator. Null if neither. */
 function byComparison(answered: readonly HealthReading[], input: HealthInput): HealthVerdict | null {
   const { policy, now } = input;
-  const own = [missesMore(answered, input), fallsBehind(answered, input)].filter((one) => one !== null);
+  const own = suspicions(answered, input);
   const certain = own.filter(({ isCertain }) => isCertain);
   // A node that says it is syncing may have other work to finish first, which an undo would not spare it.
   const kind = answered.at(-1)?.syncStatus === 'syncing' ? 'stalled' : 'failed';
@@ -243,6 +247,11 @@ function byComparison(answered: readonly HealthReading[], input: HealthInput): H
     if (!silenced.isCertain) return { kind: 'wait', reasons, until: now + policy.failingMs };
     return policy.isSentry && silenced.hasNoBlocks ? { kind: 'failed', reasons } : { kind: 'stalled', reasons };
   }
-  const until = (answered[0]?.receivedAt ?? 0) + UNCLEAR_MS;
+  const until = (answered[0]?.receivedAt ?? 0) + UNCLEAR_MS + standstillMs(answered, input);
   return own.length > 0 && now < until ? { kind: 'wait', reasons: own.map((one) => one.reason), until } : null;
+}
+
+function suspicions(answered: readonly HealthReading[], input: HealthInput): Suspicion[] {
+  const ofLag = fallsBehind(answered, input) ?? lostGround(answered, input);
+  return [missesMore(answered, input), ofLag].filter((one) => one !== null);
 }

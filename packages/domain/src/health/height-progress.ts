@@ -78,12 +78,20 @@ function earlierHeight(answered: readonly HealthReading[], agoMs: number, { peer
 /** Whether the height has been at a standstill for long, or has just left one: half of its length ago, or a minute. */
 export function stoodStillLately(answered: readonly HealthReading[], input: HealthInput): boolean {
   const { now } = input;
-  const times = [answered[0]?.receivedAt ?? now, ...growthTimes(answered)];
-  const hasJustEnded = (end: number, index: number): boolean => {
-    const stillMs = end - (times[index - 1] ?? end);
-    return stillMs >= Math.max(RECENT_MS, missedMs(input)) && now - end < Math.min(stillMs / 2, 60_000);
-  };
-  return now - (times.at(-1) ?? now) >= toleranceMs(input) || times.some(hasJustEnded);
+  const grewAt = growthTimes(answered).at(-1) ?? answered[0]?.receivedAt ?? now;
+  const hasJustLeftOne = standstills(answered, input).some(({ end, ms }) => now - end < Math.min(ms / 2, 60_000));
+  return now - grewAt >= toleranceMs(input) || hasJustLeftOne;
+}
+
+/** The length of the longest standstill that has ended; 0 without one. */
+export function standstillMs(answered: readonly HealthReading[], input: HealthInput): number {
+  return Math.max(0, ...standstills(answered, input).map(({ ms }) => ms));
+}
+
+function standstills(answered: readonly HealthReading[], input: HealthInput): { end: number; ms: number }[] {
+  return growthTimes(answered)
+    .map((end, index, times) => ({ end, ms: end - (times[index - 1] ?? answered[0]?.receivedAt ?? end) }))
+    .filter(({ ms }) => ms >= Math.max(RECENT_MS, missedMs(input)));
 }
 
 /** Whether a node stays at one height while its reference is ahead. One block is the normal delay between two nodes. */

@@ -274,6 +274,12 @@ describe('the share of missed blocks', () => {
     expect(new Set(results(turnSeconds, () => 0.1))).toEqual(new Set(['healthy']));
   });
 
+  test.each([100, 400])('fails that release although the chain halts for %s s before it is clear', (seconds) => {
+    const { readingAt } = validator(twoInFive(0));
+    const after = { readingAt: (at) => readingAt(Math.min(at, 40) + Math.max(0, at - 40 - seconds)) };
+    expect(outcome(upgrade(after, { chainHaltsAt: 40, chainResumesAt: 40 + seconds }))).toBe('failed misses_more');
+  });
+
   test('is not blamed on the release if it was as high before, or has risen for unchanged validators too', () => {
     const chronic = validator(twoInFive(-999));
     expect(upgrade(chronic, { before: chronic }).verdict.kind).toBe('healthy');

@@ -32,6 +32,36 @@ describe('a node that calls itself synced', () => {
   });
 });
 
+describe('a node that loses ground until its chain halts', () => {
+  const withHalt = (chainHaltsAt, seconds, paceAt = (_) => 0.5) => {
+    const chainResumesAt = chainHaltsAt + seconds;
+    const heights = [0];
+    for (let at = 1; at < 1_000; at += 1) {
+      const head = Math.min(at, chainHaltsAt) + Math.max(0, at - chainResumesAt);
+      heights.push(Math.min(head, heights.at(-1) + paceAt(at)));
+    }
+    const readingAt = (at) => ({ height: 1_000 + Math.floor(heights[at]) });
+    return check({ after: { readingAt }, blockSeconds: 1, chainHaltsAt, chainResumesAt });
+  };
+  const halts = [22, 35, 50].flatMap((at) => [20, 45, 100, 400].map((seconds) => [at, seconds]));
+
+  test.each(halts)('at second %s, for %s s, fails once the chain goes on', (at, seconds) => {
+    expect(outcome(withHalt(at, seconds))).toBe('failed falls_behind');
+  });
+
+  test.each(halts)('at second %s, for %s s, passes if it keeps pace afterwards', (at, seconds) => {
+    expect(outcome(withHalt(at, seconds, (now) => (now < at ? 0.5 : 3)))).toBe('healthy');
+  });
+
+  test('is left to a person if the halt lasts', () => {
+    expect(outcome(withHalt(35, Infinity))).toBe('stalled lost_ground waiting_for_block');
+  });
+
+  test('passes on the halted chain if it had only been looking for peers', () => {
+    expect(withHalt(35, Infinity, (at) => (at < 25 ? 0 : 10)).verdict.reason.code).toBe('passed_on_halted_chain');
+  });
+});
+
 describe('a node that says that it is syncing', () => {
   const behindBy = (secondsAt, policy = {}) => {
     const readingAt = (at) => ({ syncStatus: 'syncing', height: 1_000 + Math.floor(at - secondsAt(at)) });

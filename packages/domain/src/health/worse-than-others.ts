@@ -36,6 +36,8 @@ export function missesMore(answered: readonly HealthReading[], input: HealthInpu
 
 /** A lag is worth waiting for from here on. */
 const NOTABLE_LAG = { blocks: 2, ms: 6_000 } as const;
+/** Several heartbeats, so that a late one does not look like a slow node. */
+const LOSING_MS = 20_000;
 
 /** Whether a node that was synced is behind the others. That is certain once the gap is wide and still widens. */
 export function fallsBehind(
@@ -68,6 +70,28 @@ export function fallsBehind(
     isFar,
     isCertain: isFar && isWidening && isSteady(answered, input),
   };
+}
+
+/**
+ * Whether a node fell behind while it applied blocks, and its chain has made too few since to show that this is over.
+ * Even a slow release catches up with a chain that halts.
+ */
+export function lostGround(answered: readonly HealthReading[], { baseline, chain }: HealthInput): Suspicion | null {
+  const intervalMs = chain.blockIntervalMs ?? baseline?.blockIntervalMs;
+  if (!intervalMs || !baseline?.synced) return null;
+  const heightOf = (one?: HealthReading): number => one?.nodeHeight ?? one?.height ?? 0;
+  const headOf = (one?: HealthReading): number => heightOf(one) + (one?.lag ?? 0);
+  const isLosing = (one: HealthReading): boolean => {
+    const [first, middle] = [LOSING_MS, LOSING_MS / 2].map((ms) =>
+      answered.findLast(({ receivedAt }) => receivedAt <= one.receivedAt - ms),
+    );
+    const lost = (one.lag ?? 0) - (first?.lag ?? Infinity);
+    const isApplying = heightOf(first) < heightOf(middle) && heightOf(middle) < heightOf(one);
+    return isApplying && lost > NOTABLE_LAG.blocks && lost * intervalMs >= NOTABLE_LAG.ms;
+  };
+  const since = headOf(answered.at(-1)) - STALL_TOLERANCE_MS / intervalMs;
+  const hasLost = answered.some((one) => one.lag && headOf(one) > since && isLosing(one));
+  return hasLost ? { reason: reason('lost_ground'), isCertain: false } : null;
 }
 
 /** A node that stood still while it looked for peers has lost ground too, but not because it is slow. */

@@ -82,6 +82,10 @@ export const HEALTH_REASONS = {
     severity: 'warning',
     sentence: 'The validator missed {missed} {unit}s, which is more than before the upgrade.',
   },
+  lost_ground: {
+    severity: 'warning',
+    sentence: 'The node was falling behind, and has yet to show that it keeps pace with new blocks.',
+  },
   falls_behind: {
     severity: 'warning',
     sentence: 'The node kept up before the upgrade and is now {lag blocks} behind.',

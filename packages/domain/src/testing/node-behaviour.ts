@@ -83,6 +83,7 @@ function readingOf(scenario: Scenario, it: Behaviour, at: number, age: number): 
     height: chainHeight(scenario, at - Math.max(0, age - (it.stallsAt ?? Infinity))),
   } as const;
   const none = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null, probeError: 'timed out' } as const;
+  const seen = answers ? { ...metrics, ...it.reading, ...it.readingAt?.(at) } : none;
   return {
     receivedAt: START + at * 1000,
     sessionId: 's',
@@ -92,7 +93,8 @@ function readingOf(scenario: Scenario, it: Behaviour, at: number, age: number): 
     restarts,
     runningSha256: NEW,
     ready: null,
-    ...(answers ? { ...metrics, ...it.reading, ...it.readingAt?.(at) } : none),
+    lag: seen.height === null || scenario.others ? null : Math.max(0, chainHeight(scenario, at) - seen.height),
+    ...seen,
   };
 }
 
