@@ -29,7 +29,10 @@ async function restartsAfter(change) {
   const row = (values) => db.updateTable('rollout_nodes').set(values).where('id', '=', rollout_node_id).execute();
   await check({ status: 'failed', since: ago(80), ended_at: ago(40), reasons: '[{"code": "validator_cut_off"}]' });
   await row({ status: 'failed', upgrade_phase: 'ROLLED_BACK', ended_at: ago(20) });
-  await change({ sentry, validator, check, row, db });
+  const connected = (connected_at) =>
+    db.updateTable('agent_sessions').set({ connected_at }).where('node_id', '=', validator.nodeId).execute();
+  await connected(ago(900));
+  await change({ sentry, validator, check, row, db, connected });
   for (const _ of [1, 2]) await reconnectNodes(db, chains).run(new Date());
   const sent = await db
     .selectFrom('agent_commands')
@@ -65,6 +68,7 @@ it.each(
         .values({ node_id: validator.nodeId, kind: 'hold', actor: 'a', reason: 'r', expires_at: ago(-60) })
         .execute(),
     'it has had no time to dial': ({ row }) => row({ ended_at: ago(0) }),
+    'its host has only just got its network back': ({ connected }) => connected(ago(3)),
     'the sentry is down': ({ sentry }) => sentry.report({ active: false }),
     'the sentry still has the release': ({ row }) => row({ upgrade_phase: 'VERIFYING' }),
     'the sentry failed for another reason': ({ check }) => check({ reasons: '[{"code": "sync_stalled"}]' }),

@@ -18,6 +18,8 @@ import { loadCommandSettings, type SettingsSource, wireBudgets } from '../releas
 const EXPIRES_MS = 30_000;
 /** A host may refuse for a passing reason, such as a full disk. */
 const RETRY_MS = 30_000;
+/** A host that has just reached us again may have lost its peers for the same reason, and finds them by itself. */
+const RETURNED_MS = 30_000;
 const ID_PREFIX = 'reconnect.';
 
 interface Candidate {
@@ -97,6 +99,7 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
        and n.height_grew_at between greatest(${recently}, v.since - interval '2 minutes') and rn.ended_at
        and c.main_pid > 0 and not ${IS_AT_HALT_HEIGHT} and not ${IS_IN_HALT_RESTART}
        and n.state <> 'maintenance' and n.quarantined_at is null and n.removed_at is null
+       and not exists (select from agent_sessions s where s.node_id = n.id and s.connected_at > ${ago(RETURNED_MS)})
        and not exists (select from node_holds h
                         where h.node_id = n.id and h.kind = 'hold' and coalesce(h.expires_at > now(), true))
        and not exists (select from agent_commands sent
