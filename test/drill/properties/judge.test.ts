@@ -166,6 +166,18 @@ describe('the properties', () => {
     );
   });
 
+  it.each([
+    ['v1.0.2', 'That left the node down.', false],
+    ['v1.0.2', 'The node is down.', true],
+    ['v1.0.1', 'That left the node down.', true],
+  ])('judge the page for a failed rollback of a node that is well on %s: %s', (release, summary, isFault) => {
+    const change = (sample) => {
+      rpc({ release })(sample);
+      said({ incidents: [{ ...INCIDENT, category: 'upgrade_rollback_failed', node: 'rpc', summary }] })(sample);
+    };
+    expect(faultsOf(historyWith(change, span('going-back'))).includes('incident-stays-open')).toBe(isFault);
+  });
+
   it('accept a page for a stopped node that names the signer', () => {
     expect(faultsOf(historyWith(pagedWithKey('validator has the same key.')))).not.toContain('page-hides-the-signer');
   });

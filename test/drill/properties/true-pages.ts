@@ -114,10 +114,16 @@ function unexplained(now: Instant): Incident[] {
   // A person closes the incident for a start at boot, after a look at the chain.
   const awaitsPerson = (summary: string): boolean => summary.includes('started at boot') && now.hasHadTwoSigners;
   const isForkAtRisk = !now.hasForked && (said?.rollout?.readyForFork.length ?? 0) < Object.keys(nodes).length;
+  // The page must not go on saying that the node is down, though.
+  const awaitsRollback = (node: string, summary: string): boolean =>
+    now.was('going-back', node) &&
+    nodes[node]?.release !== now.history.samples[0]?.nodes[node]?.release &&
+    !summary.includes('is down');
   return (said?.incidents ?? []).filter(
     ({ severity, category, node, summary }) =>
       severity === 'critical' &&
       !(category === 'duplicate_key' && (keyCopies > 1 || awaitsPerson(summary))) &&
+      !(category === 'upgrade_rollback_failed' && awaitsRollback(node ?? '', summary)) &&
       !(category === 'upgrade_not_ready' && isForkAtRisk) &&
       !(node !== null && now.is('stopped', node)),
   );

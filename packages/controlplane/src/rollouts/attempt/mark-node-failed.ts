@@ -226,7 +226,7 @@ async function raiseIncident(
 
 /**
  * A sentence about what a failed attempt has left on the host. It rests on the agent's answer, because the latest
- * heartbeat may be from before the failure.
+ * heartbeat may be from before the failure. Trouble is told in the past tense, because the incident may outlast it.
  * @param report the answer to the attempt's last command; null if there was none
  */
 export function whatRuns(target: string, row: Row, report: Report | null): string {
@@ -239,8 +239,8 @@ export function whatRuns(target: string, row: Row, report: Report | null): strin
     if (previous === null) return checksum;
     return bareSha256(checksum) === bareSha256(previous) ? (row.previous_version ?? 'the previous version') : target;
   };
-  if (running === '') return `The node is down, with ${named(installed)} installed.`;
-  if (outcome === Outcome.COMPLETED) return `The node was started on ${named(installed)} and is not healthy.`;
+  if (running === '') return `That left the node down, with ${named(installed)} installed.`;
+  if (outcome === Outcome.COMPLETED) return `The node was started on ${named(installed)} and did not become healthy.`;
   if (running !== installed) return `The node runs ${named(running)}, with ${named(installed)} installed.`;
   return `The node runs ${named(running)} now.`;
 }
