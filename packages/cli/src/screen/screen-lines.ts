@@ -33,10 +33,10 @@ export function headOf(rollout: RolloutDetail, now: Date): string {
   return `${binary} ${versionsOf(rollout)} · ${chain} · ${strategy} · ${status} ${since}`;
 }
 
-/** The progress, and the chain's height. */
+/** The progress, and the height of the rollout's nodes. */
 export function progressLine(rollout: RolloutDetail, nodes: readonly RolloutNodeView[]): string {
   const height = bestHeight(nodes);
-  return `${progressOf(rollout)}${height === null ? '' : ` · chain height ${height}`}`;
+  return `${progressOf(rollout)}${height === null ? '' : ` · node height ${height}`}`;
 }
 
 /** The median height of the rollout's nodes that are up, or of all while none is; null when none reports one. */

@@ -11,7 +11,7 @@ it('shows progress, active nodes and waiting reasons in one line', () => {
     height: 9,
   });
   expect(renderProgressLine(rolloutView(), [done, moving])).toBe(
-    'running: 1 of 4 succeeded · validator-2 preparing · chain height 7 · In progress: 1 node (batch 1).',
+    'running: 1 of 4 succeeded · validator-2 preparing · node height 7 · In progress: 1 node (batch 1).',
   );
 });
 
@@ -19,8 +19,8 @@ it.each([{ node_state: 'down' }, { online: false }, { left_stopped: true }])(
   'leaves out the height of a node with %o',
   (gone) => {
     const nodes = [rolloutNodeView({ ...gone, height: 36 }), rolloutNodeView({ height: 102 })];
-    expect(renderProgressLine(rolloutView(), nodes)).toContain('chain height 102');
-    expect(renderProgressLine(rolloutView(), nodes.slice(0, 1))).toContain('chain height 36');
+    expect(renderProgressLine(rolloutView(), nodes)).toContain('node height 102');
+    expect(renderProgressLine(rolloutView(), nodes.slice(0, 1))).toContain('node height 36');
   },
 );
 

@@ -26,7 +26,7 @@ export function renderProgressLine(rollout: RolloutDetail, nodes: readonly Rollo
   const parts = [
     `${rollout.status}: ${progressOf(rollout)}`,
     ...(moving.length > 0 ? [moving.slice(0, 5).join(', ')] : []),
-    ...(height === null ? [] : [`chain height ${height}`]),
+    ...(height === null ? [] : [`node height ${height}`]),
     ...waiting,
     ...(rollout.fork ? [rollout.fork.verdict.sentence] : []),
   ];
