@@ -1,7 +1,7 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { renderDuration } from '../time/duration-text.ts';
 import { isoTime } from '../time/iso-time.ts';
-import { growthTimes } from './baseline.ts';
+import { growthTimes, STALL_TOLERANCE_MS } from './baseline.ts';
 import { isHalted } from './chain-height.ts';
 import { diagnose } from './diagnose.ts';
 import {
@@ -247,8 +247,25 @@ function byComparison(answered: readonly HealthReading[], input: HealthInput): H
     if (!silenced.isCertain) return { kind: 'wait', reasons, until: now + policy.failingMs };
     return policy.isSentry && silenced.hasNoBlocks ? { kind: 'failed', reasons } : { kind: 'stalled', reasons };
   }
-  const until = (answered[0]?.receivedAt ?? 0) + UNCLEAR_MS + standstillMs(answered, input);
-  return own.length > 0 && now < until ? { kind: 'wait', reasons: own.map((one) => one.reason), until } : null;
+  return whileUnclear(own, answered, input);
+}
+
+/** Time without blocks shows nothing about a release, so it is added. At a fork, no later node waits for the result. */
+function whileUnclear(
+  own: readonly Suspicion[],
+  answered: readonly HealthReading[],
+  input: HealthInput,
+): HealthVerdict | null {
+  const { policy, now } = input;
+  const stillMs = standstillMs(answered, input);
+  const isCutShort = stillMs >= STALL_TOLERANCE_MS && policy.kind !== 'fork';
+  if (own.length === 0 && !isCutShort) return null;
+  const until =
+    (answered[0]?.receivedAt ?? 0) +
+    stillMs +
+    Math.max(own.length > 0 ? UNCLEAR_MS : 0, isCutShort ? policy.waitMs : 0);
+  const reasons = own.length > 0 ? own.map((one) => one.reason) : [reason('health_window', { until: isoTime(until) })];
+  return now < until ? { kind: 'wait', reasons, until } : null;
 }
 
 function suspicions(answered: readonly HealthReading[], input: HealthInput): Suspicion[] {

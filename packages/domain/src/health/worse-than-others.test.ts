@@ -53,6 +53,17 @@ describe('a node that loses ground until its chain halts', () => {
     expect(outcome(withHalt(at, seconds, (now) => (now < at ? 0.5 : 3)))).toBe('healthy');
   });
 
+  test('does not pass by syncing the blocks that it missed in its restart, more slowly than they were made', () => {
+    const readingAt = (at) => ({ syncStatus: 'syncing', height: 990 + Math.floor(at / 4) });
+    expect(outcome(check({ after: { readingAt }, chainHaltsAt: 12, chainResumesAt: 70 }, 200))).toBe(
+      'stalled falls_behind',
+    );
+  });
+
+  test('fails although the halt takes up its health wait before it shows any lag', () => {
+    expect(outcome(withHalt(3, 55))).toBe('failed falls_behind');
+  });
+
   test('is left to a person if the halt lasts', () => {
     expect(outcome(withHalt(35, Infinity))).toBe('stalled lost_ground waiting_for_block');
   });

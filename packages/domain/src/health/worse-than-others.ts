@@ -37,7 +37,7 @@ export function missesMore(answered: readonly HealthReading[], input: HealthInpu
 /** A lag is worth waiting for from here on. */
 const NOTABLE_LAG = { blocks: 2, ms: 6_000 } as const;
 /** Several heartbeats, so that a late one does not look like a slow node. */
-const LOSING_MS = 20_000;
+const SLOW_MS = 20_000;
 
 /** Whether a node that was synced is behind the others. That is certain once the gap is wide and still widens. */
 export function fallsBehind(
@@ -73,25 +73,30 @@ export function fallsBehind(
 }
 
 /**
- * Whether a node fell behind while it applied blocks, and its chain has made too few since to show that this is over.
- * Even a slow release catches up with a chain that halts.
+ * Whether a node that was behind applied blocks more slowly than its chain usually makes them, and too few have been made
+ * since to show that this is over. Even a slow release catches up with a chain that halts.
  */
-export function lostGround(answered: readonly HealthReading[], { baseline, chain }: HealthInput): Suspicion | null {
+export function lostGround(
+  answered: readonly HealthReading[],
+  { baseline, chain, peers }: HealthInput,
+): Suspicion | null {
   const intervalMs = chain.blockIntervalMs ?? baseline?.blockIntervalMs;
   if (!intervalMs || !baseline?.synced) return null;
-  const heightOf = (one?: HealthReading): number => one?.nodeHeight ?? one?.height ?? 0;
-  const headOf = (one?: HealthReading): number => heightOf(one) + (one?.lag ?? 0);
-  const isLosing = (one: HealthReading): boolean => {
-    const [first, middle] = [LOSING_MS, LOSING_MS / 2].map((ms) =>
+  const heightOf = (one?: HealthReading): number => one?.nodeHeight ?? one?.height ?? Number.NaN;
+  const isNotable = (blocks: number): boolean => blocks > NOTABLE_LAG.blocks && blocks * intervalMs >= NOTABLE_LAG.ms;
+  const isSlow = (one: HealthReading): boolean => {
+    const [first, middle] = [SLOW_MS, SLOW_MS / 2].map((ms) =>
       answered.findLast(({ receivedAt }) => receivedAt <= one.receivedAt - ms),
     );
-    const lost = (one.lag ?? 0) - (first?.lag ?? Infinity);
     const isApplying = heightOf(first) < heightOf(middle) && heightOf(middle) < heightOf(one);
-    return isApplying && lost > NOTABLE_LAG.blocks && lost * intervalMs >= NOTABLE_LAG.ms;
+    const usual = (one.receivedAt - (first ?? one).receivedAt) / intervalMs;
+    return isApplying && isNotable(usual - (heightOf(one) - heightOf(first)));
   };
-  const since = headOf(answered.at(-1)) - STALL_TOLERANCE_MS / intervalMs;
-  const hasLost = answered.some((one) => one.lag && headOf(one) > since && isLosing(one));
-  return hasLost ? { reason: reason('lost_ground'), isCertain: false } : null;
+  const since = Math.max(peers?.bestHeight ?? 0, heightOf(answered.at(-1))) - STALL_TOLERANCE_MS / intervalMs;
+  const wasSlow = answered.some(
+    (one) => one.lag && isNotable(one.lag) && heightOf(one) + one.lag > since && isSlow(one),
+  );
+  return wasSlow ? { reason: reason('lost_ground'), isCertain: false } : null;
 }
 
 /** A node that stood still while it looked for peers has lost ground too, but not because it is slow. */
