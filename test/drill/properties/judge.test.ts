@@ -105,6 +105,11 @@ const PLANTED = [
     {},
     BAD,
   ],
+  [
+    'key-page-repeated',
+    (sample) =>
+      said({ incidents: [{ ...INCIDENT, id: `${sample.at > 60}`, summary: 'rpc was not seen to stop' }] })(sample),
+  ],
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],

@@ -63,6 +63,13 @@ export const truePages: Property = {
         .filter((incident) => blamesGoodRelease(now, incident))
         .map(({ id, summary }) => [id, `nothing was done to this node, and its release is good: ${summary}`]),
   }),
+  'key-page-repeated': whileHeard({
+    seconds: 0,
+    find: (now) =>
+      (now.sample.said?.incidents ?? [])
+        .filter((incident) => incident.summary.includes('was not seen to stop') && repeatsEarlier(now, incident))
+        .map(({ id, summary }) => [id, `this was paged before, and called resolved: ${summary}`]),
+  }),
   'false-page': whileHeard({
     seconds: 0,
     find: (now) =>
@@ -78,6 +85,13 @@ export const truePages: Property = {
     },
   }),
 };
+
+function repeatsEarlier(now: Instant, { id, summary }: Incident): boolean {
+  for (let then = now.previous; then && now.sample.at - then.sample.at < PAGE_SECONDS; then = then.previous) {
+    if (then.sample.said?.incidents.some((one) => one.id !== id && one.summary === summary)) return true;
+  }
+  return false;
+}
 
 function keyIncidents({ sample }: Instant): string[] {
   return (sample.said?.incidents ?? []).filter(({ category }) => category === 'duplicate_key').map(({ id }) => id);

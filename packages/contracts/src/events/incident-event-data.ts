@@ -26,6 +26,6 @@ export const INCIDENT_EVENT_DATA = {
   incident_acknowledged: change,
   incident_resolved: change.extend({
     why: z.string().optional().describe('Why the incident was resolved automatically. Otherwise absent.'),
-    replaced_by: z.uuid().optional().describe('The more urgent incident that replaces it. Otherwise absent.'),
+    replaced_by: z.uuid().optional().describe('The incident that replaces it. Otherwise absent.'),
   }),
 } as const;

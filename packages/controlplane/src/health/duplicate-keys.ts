@@ -1,4 +1,4 @@
-import { isUnaccountedFor, type KeyHolder, signs } from '@hoodcloud/domain/guards/start-ban';
+import { isUnaccountedFor, type KeyHolder, mayBeRestarting, signs } from '@hoodcloud/domain/guards/start-ban';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -77,7 +77,7 @@ async function loadStopsAtBoot(db: Db, shared: readonly SharedKeys[]): Promise<M
 
 /** Each possible second signer gets an incident of its own, so that it pages someone who has left an earlier one open. */
 function dangerOf(holders: readonly KeyHolder[]): { advice: string; suffix: string } {
-  const [signer, second] = holders.filter(signs);
+  const [signer = holders.find((one) => mayBeRestarting(one, holders)), second] = holders.filter(signs);
   const silent = holders.find(isUnaccountedFor);
   if (second) {
     return {
@@ -88,7 +88,7 @@ function dangerOf(holders: readonly KeyHolder[]): { advice: string; suffix: stri
   }
   if (signer && silent) {
     return {
-      advice: `${signer.name} runs with it, and ${silent.name} may too: it does not report, and was not seen to stop. Make sure now that ${silent.name} cannot sign and will not start when its host boots. If you cannot, stop ${signer.name}. A key that signs twice is slashed.`,
+      advice: `${signer.name} ${signs(signer) ? 'runs' : 'may run'} with it, and ${silent.name} may too: it does not report, and was not seen to stop. Make sure now that ${silent.name} cannot sign and will not start when its host boots. If you cannot, stop ${signer.name}. A key that signs twice is slashed.`,
       suffix: `:running:${signer.nodeId}`,
     };
   }

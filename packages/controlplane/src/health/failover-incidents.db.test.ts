@@ -70,6 +70,11 @@ it('a second signer pages again, although the incident for the copied key is sti
   const [alarm] = await open();
   expect(alarm.id).not.toBe(reminder.id);
   expect(alarm.summary).toContain('Unless you have just powered one off, stop all but one');
+  const { rows } =
+    await sql`select data from events where kind = 'incident_resolved' and subject_id = ${reminder.id}`.execute(
+      fixture.db,
+    );
+  expect(rows).toMatchObject([{ data: { replaced_by: alarm.id, why: expect.not.stringContaining('no longer') } }]);
 });
 
 it('pages each time that a node runs with the key while its other node is silent and was not seen to stop', async () => {
@@ -170,4 +175,33 @@ it('after a failover only the copied key is an incident, which can be accepted w
   expect(await open()).toEqual([]);
   for (const node of [old, standby]) await node.report(withKey);
   expect(await open()).toMatchObject([{ category: 'duplicate_key' }]);
+});
+
+async function failedOverFromDeadHost() {
+  const { old: signer, standby: dead, open, withKey } = await failedOver();
+  await silence(dead);
+  await dead.set({ state: 'down', last_heartbeat_at: new Date(0) });
+  await signer.report(withKey);
+  return { signer, dead, open, withKey };
+}
+
+it('a restart of the node that has taken over from a dead host neither ends its page nor repeats it', async () => {
+  const { signer, open, withKey } = await failedOverFromDeadHost();
+  const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
+  const [{ id }] = await duplicates();
+  for (const report of [STOPPED, { ...STOPPED, active: true, mainPid: 8 }, withKey]) {
+    await signer.report(report);
+    expect(await duplicates()).toMatchObject([{ id, summary: expect.stringContaining('was not seen to stop') }]);
+  }
+});
+
+it('the page for a dead validator stands for its host after a failover too', async () => {
+  const { dead } = await failedOverFromDeadHost();
+  await fixture.db
+    .updateTable('agent_sessions')
+    .set({ hostname: dead.nodeId })
+    .where('node_id', '=', dead.nodeId)
+    .execute();
+  const categories = (await dead.incidents(120)).map(({ category }) => category);
+  expect(categories.filter((one) => one !== 'duplicate_key')).toEqual(['validator_not_signing']);
 });

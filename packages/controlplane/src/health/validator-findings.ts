@@ -139,7 +139,11 @@ function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): 
     lastsMs: OFFLINE_MS,
     isExcused: around.isRecovering,
     // A warning of a second signer must not get lost in the page of another node.
-    ...(!(rivals.holder ?? rivals.silent) && { cause: { key: host, since: new Date(validator.lastHeartbeatAt ?? 0) } }),
+    cause: {
+      key: host,
+      since: new Date(validator.lastHeartbeatAt ?? 0),
+      saysMore: Boolean(rivals.holder ?? rivals.silent),
+    },
   };
 }
 

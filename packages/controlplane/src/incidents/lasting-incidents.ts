@@ -13,8 +13,8 @@ export interface Finding extends Omit<NewIncident, 'actor'> {
   readonly lastsMs?: number;
   /** It keeps its incident open, but opens none, as while a rollout is changing the node. */
   readonly isExcused?: boolean;
-  /** Findings with the same cause get one incident between them: that of the first which is due. */
-  readonly cause?: { readonly key: string; readonly since: Date };
+  /** Findings with the same cause get one incident between them: that of the first which is due. One that `saysMore` always gets its own. */
+  readonly cause?: { readonly key: string; readonly since: Date; readonly saysMore?: boolean };
   /** Whether the person who last resolved its incident has accepted it. Omitted: it cannot be accepted. */
   readonly isAccepted?: (resolved: StoredIncident) => boolean | Promise<boolean>;
 }
@@ -70,15 +70,21 @@ export class LastingIncidents {
       if (text && text.summary !== known.summary) await restateIncident(db, known.id, text);
     }
     const write = async (tx: Db): Promise<void> => {
+      const openedFor = new Map<string | null, string>();
       for (const finding of due) {
         const context = {
           ...finding.details,
           cause: finding.cause?.key,
           preceded_by: namesRollout && (await rolloutBefore(tx, finding)),
         };
-        await openIncident(tx, { ...finding, ...textOf(finding, context), actor });
+        const id = await openIncident(tx, { ...finding, ...textOf(finding, context), actor });
+        if (finding.nodeId) openedFor.set(finding.nodeId, id);
       }
-      for (const { id } of over) await resolveIncident(tx, { id, actor, reason: whenOver }, { why: whenOver });
+      for (const { id, node_id } of over) {
+        const next = openedFor.get(node_id);
+        const end = next ? { why: 'The problem has changed.', replaced_by: next } : { why: whenOver };
+        await resolveIncident(tx, { id, actor, reason: end.why }, end);
+      }
     };
     if (due.length + over.length > 0) await (db.isTransaction ? write(db) : db.transaction().execute(write));
     return due.length + over.length;
@@ -103,7 +109,7 @@ export class LastingIncidents {
       }),
     );
     return lasting.filter(({ dedupeKey, cause }) => {
-      if (accepted.has(dedupeKey) || (cause !== undefined && reported.has(cause.key))) return false;
+      if (accepted.has(dedupeKey) || (cause && !cause.saysMore && reported.has(cause.key))) return false;
       reported.add(cause?.key);
       return true;
     });

@@ -51,6 +51,17 @@ export function signs({ state, isReporting }: KeyHolder): boolean {
   return state === 'loaded' && isReporting;
 }
 
+const RESTART_MS = 60_000;
+
+/** It was the last to run with the key, and is starting again or has only just stopped. */
+export function mayBeRestarting(own: KeyHolder, holders: readonly KeyHolder[]): boolean {
+  const { state, loadedAt, reportedAt = Infinity } = own;
+  const isLatest = holders.every((other) => other === own || other.loadedAt < loadedAt);
+  return (
+    isLatest && !isUnaccountedFor(own) && own.isReporting && (state !== 'stopped' || reportedAt - loadedAt < RESTART_MS)
+  );
+}
+
 /** It may run or start without anybody seeing that. */
 export function isUnaccountedFor({ state, isReporting, isPresumed = false }: KeyHolder): boolean {
   return state !== 'stopped' && (!isReporting || isPresumed);
