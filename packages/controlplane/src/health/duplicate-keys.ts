@@ -1,4 +1,4 @@
-import { isUnaccountedFor, type KeyHolder, mayBeRestarting, signs } from '@hoodcloud/domain/guards/start-ban';
+import { isUnaccountedFor, type KeyHolder, likelySigner, signs } from '@hoodcloud/domain/guards/start-ban';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -77,8 +77,8 @@ async function loadStopsAtBoot(db: Db, shared: readonly SharedKeys[]): Promise<M
 
 /** Each possible second signer gets an incident of its own, so that it pages someone who has left an earlier one open. */
 function dangerOf(holders: readonly KeyHolder[]): { advice: string; suffix: string } {
-  const [signer = holders.find((one) => mayBeRestarting(one, holders)), second] = holders.filter(signs);
-  const silent = holders.find(isUnaccountedFor);
+  const [signer = likelySigner(holders), second] = holders.filter(signs);
+  const silent = holders.find((one) => one !== signer && isUnaccountedFor(one));
   if (second) {
     return {
       advice:

@@ -205,3 +205,14 @@ it('the page for a dead validator stands for its host after a failover too', asy
   const categories = (await dead.incidents(120)).map(({ category }) => category);
   expect(categories.filter((one) => one !== 'duplicate_key')).toEqual(['validator_not_signing']);
 });
+
+it('the page after a failover from a dead host outlasts an outage of the other agent and of the control plane', async () => {
+  const { signer, dead, open } = await failedOverFromDeadHost();
+  const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
+  const [{ id }] = await duplicates();
+  for (const node of [signer, dead]) await silence(node);
+  expect(await duplicates()).toMatchObject([{ id }]);
+  await sql`insert into gateways values ('back', now(), now() + interval '1 minute')`.execute(fixture.db);
+  onTestFinished(() => sql`delete from gateways`.execute(fixture.db));
+  expect(await duplicates()).toMatchObject([{ id }]);
+});

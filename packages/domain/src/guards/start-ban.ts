@@ -53,13 +53,11 @@ export function signs({ state, isReporting }: KeyHolder): boolean {
 
 const RESTART_MS = 60_000;
 
-/** It was the last to run with the key, and is starting again or has only just stopped. */
-export function mayBeRestarting(own: KeyHolder, holders: readonly KeyHolder[]): boolean {
-  const { state, loadedAt, reportedAt = Infinity } = own;
-  const isLatest = holders.every((other) => other === own || other.loadedAt < loadedAt);
-  return (
-    isLatest && !isUnaccountedFor(own) && own.isReporting && (state !== 'stopped' || reportedAt - loadedAt < RESTART_MS)
-  );
+/** The last to run with the key, unless it was seen to stay stopped for longer than a restart. */
+export function likelySigner(holders: readonly KeyHolder[]): KeyHolder | undefined {
+  const [latest] = holders.toSorted((a, b) => b.loadedAt - a.loadedAt);
+  const staysStopped = latest?.state === 'stopped' && (latest.reportedAt ?? Infinity) - latest.loadedAt >= RESTART_MS;
+  return staysStopped ? undefined : latest;
 }
 
 /** It may run or start without anybody seeing that. */
