@@ -132,6 +132,30 @@ it.each([
   expect(standby.rules()).toMatchObject(expected);
 });
 
+it.each([
+  ['within moments of its last signature', {}, ['AA']],
+  ['minutes after its last signature', { signedAgo: 200 }, []],
+  ['by hand', { isUpgrading: false }, []],
+  ['if that host still reported while it signed', { silentFor: 25 }, []],
+  ['if that host was a stopped standby, which nobody has given up', { last: down(false) }, []],
+])('whether a node whose release lost the key gets it back beside a silent host: %s', async (_, facts, checkedKeys) => {
+  const { signedAgo = 10, silentFor = 600, isUpgrading = true, last = signing(['AA']) } = facts;
+  const { old, standby } = await failover(['AA']);
+  const ago = (seconds) => new Date(Date.now() - seconds * 1000);
+  const set = ({ nodeId }, values) =>
+    fixture.db.updateTable('node_components').set(values).where('node_id', '=', nodeId).execute();
+  await old.report(last);
+  const diedAt = ago(silentFor);
+  await set(old, { updated_at: diedAt, keys_loaded_at: last.active ? diedAt : ago(900) });
+  await standby.report(signing(['BB']));
+  await set(standby, { staked_key: 'AA', staked_key_loaded_at: ago(signedAgo) });
+  const maintenance = { state: 'maintenance', maintenance_owner: randomUUID() };
+  if (isUpgrading) await fixture.db.updateTable('nodes').set(maintenance).where('id', '=', standby.nodeId).execute();
+  await standby.report(asking('AA'));
+  await standby.nextRules();
+  expect(standby.rules()).toMatchObject({ checkedKeys });
+});
+
 it('bans one of two nodes that crash before they name their key: the one that was not started last', async () => {
   const { old, standby } = await failover(['AA'], ['BB']);
   const crashing = (startedWithKeysMsAgo) =>

@@ -97,7 +97,23 @@ export interface KeyRequest {
 export function isKeyFree(request: KeyRequest, holders: readonly KeyHolder[], asking: ReadonlySet<string>): boolean {
   const staysDown = ({ nodeId, state, reportedAt = 0 }: KeyHolder): boolean =>
     reportedAt >= request.askedAt && (state === 'stopped' || state === 'crashed') && !asking.has(nodeId);
-  return holders.every((holder) => holder.nodeId === request.nodeId || staysDown(holder));
+  const own = holders.find(({ nodeId }) => nodeId === request.nodeId);
+  return holders.every(
+    (holder) => holder.nodeId === request.nodeId || staysDown(holder) || (own && hasReplaced(own, holder, request)),
+  );
+}
+
+/** An upgrade's ordinary restart may take as long, and asks nobody. */
+const BRIEF_ABSENCE_MS = 120_000;
+
+/**
+ * Whether a node in its upgrade has only just run with the key, in place of one that had fallen silent with it. A person
+ * has given that one up, and waiting for it would leave the key without a signer.
+ */
+function hasReplaced(own: KeyHolder, old: KeyHolder, { askedAt }: KeyRequest): boolean {
+  const wasGivenUp =
+    isUnaccountedFor(old) && old.state !== 'crashed' && (old.reportedAt ?? Infinity) < own.loadedAt - OFFLINE_AFTER_MS;
+  return wasGivenUp && own.state === 'starting' && askedAt - own.loadedAt < BRIEF_ABSENCE_MS;
 }
 
 /** A component of another node of the chain. */
