@@ -22,14 +22,23 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
     run: async (now) => {
       const shared = await loadSharedKeys(db);
       const stops = await loadStopsAtBoot(db, shared);
+      const keyless = await loadUpgradedWithoutKey(db);
       return incidents.update(
         db,
         shared.flatMap((keys) => [sharedKeyFinding(keys), ...bootFindings(keys, stops)]),
         now,
-        ({ dedupe_key }) => dedupe_key.includes(AT_BOOT),
+        ({ dedupe_key }) => dedupe_key.includes(AT_BOOT) || keyless.some((id) => dedupe_key.includes(id)),
       );
     },
   };
+}
+
+/** The nodes whose new release runs with another key than they had. Its undo will bring that key back. */
+async function loadUpgradedWithoutKey(db: Db): Promise<string[]> {
+  const { rows } = await sql<{ id: string }>`
+    select n.id from nodes n join node_components c on c.node_id = n.id
+     where n.state = 'maintenance' and c.staked_key <> all(c.local_keys)`.execute(db);
+  return rows.map(({ id }) => id);
 }
 
 function whyOf({ holders, key, count }: SharedKeys): Reason {

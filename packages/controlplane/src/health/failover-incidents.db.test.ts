@@ -216,3 +216,28 @@ it('the page after a failover from a dead host outlasts an outage of the other a
   onTestFinished(() => sql`delete from gateways`.execute(fixture.db));
   expect(await duplicates()).toMatchObject([{ id }]);
 });
+
+const WITHOUT_KEY = signs('', { keys: { identity: 'BB', count: 1 }, standing: 'inactive', localKeys: { ids: ['BB'] } });
+
+it.each([
+  ['stays down', { active: false, mainPid: 0 }],
+  ['crashes', { active: false, mainPid: 0, crashed: true }],
+  ['stops answering', { metrics: [], metricsError: 'timed out' }],
+])('a validator that has run without its key and then %s is paged for', async (_, fields) => {
+  const node = await aNode({ chain: randomUUID() });
+  const silent = { ...fields, signing: { unit: 'block' } };
+  for (const report of [signs('SS'), WITHOUT_KEY, silent, silent]) await node.report(report);
+  const seconds = fields.active === false ? 20 : 130;
+  expect((await node.incidents(seconds)).map(({ category }) => category)).toContain('validator_not_signing');
+});
+
+it('a release that loses the key does not end the page for a dead host that has it', async () => {
+  const { signer, open } = await failedOverFromDeadHost();
+  const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
+  const [{ id }] = await duplicates();
+  await signer.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await signer.report(WITHOUT_KEY);
+  expect(await duplicates()).toMatchObject([{ id }]);
+  await signer.set({ state: 'degraded', maintenance_owner: null });
+  expect(await duplicates()).toEqual([]);
+});

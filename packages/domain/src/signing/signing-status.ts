@@ -27,9 +27,11 @@ export interface SignerNode {
  */
 export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Signing | null): Signing {
   const hasSameKeys = !facts.keys || facts.keys.identity === (previous?.keys ?? previous?.signedAs)?.identity;
+  // The standing of a wrong key must not outlast its process, or a validator that is down would pass for an inactive one.
+  const earlier = !facts.keys && previous && hasLostKeys(previous) ? 'active' : previous?.standing;
   const known = {
     ...facts,
-    standing: facts.standing ?? (hasSameKeys ? previous?.standing : null) ?? null,
+    standing: facts.standing ?? (hasSameKeys ? earlier : null) ?? null,
     signedAs: previous?.signedAs ?? null,
   };
   const [status, cause] = statusOf(known, node);
