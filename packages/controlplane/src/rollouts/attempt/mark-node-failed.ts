@@ -68,7 +68,7 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
     facts: {
       error_message: failureMessage(row, end.reason),
       error_code: end.errorCode ?? (await errorCode(tx, ref)),
-      ...(downtime > 0 && { downtime_ms: downtime }),
+      ...(downtime !== 0 && { downtime_ms: downtime }),
       log_tail: json(await failureLog(tx, ref)),
     },
   });
@@ -103,10 +103,11 @@ export function failureMessage(row: RolloutNodeRow, why: Reason): string {
   return messageOf(withDirection(row, why));
 }
 
-/** From the stop until the restored version started; 0 if nothing was restored. */
-async function undoneDowntime(tx: Db, ref: AttemptRef): Promise<number> {
+/** From the stop until the restored version started; 0 if nothing was restored, and null if it was not started. */
+async function undoneDowntime(tx: Db, ref: AttemptRef): Promise<number | null> {
   const result = resultOf((await findCommand(tx, ref, 'COMPENSATE')) ?? (await findCommand(tx, ref, 'UPGRADE')));
-  return result?.outcome === Outcome.ROLLED_BACK ? Math.min(result.downtimeMs, MAX_DOWNTIME_MS) : 0;
+  if (result?.outcome !== Outcome.ROLLED_BACK) return 0;
+  return result.stoppedBecause ? null : Math.min(result.downtimeMs, MAX_DOWNTIME_MS);
 }
 
 export async function loadEvidence(

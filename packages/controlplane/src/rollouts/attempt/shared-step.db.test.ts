@@ -111,3 +111,24 @@ it('gives an error only to the node that another operation has taken', async () 
   const moves = await Promise.allSettled(refs.map((ref) => steps.UpdateNodeState({ ...ref, to: 'maintenance' })));
   expect(moves.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
 });
+
+it('keeps no downtime for a node whose undo has left it down', async () => {
+  const [ref] = await offered(1);
+  const steps = activities();
+  const answer = async (operation, fields) => {
+    const { commandId } = await steps.SendUpgradeCommand({ ...ref, operation });
+    const address = { commandId, attemptId: attemptIdOf(ref), operation: Operation[operation] };
+    await recordResult(database.db, ref.nodeId, create(CommandResultSchema, { ...address, ...fields }));
+  };
+  await steps.PreCheckNode(ref);
+  await steps.UpdateNodeState({ ...ref, to: 'maintenance' });
+  await answer('UPGRADE', { outcome: Outcome.COMPLETED, downtimeMs: 700, installedChecksum: checksumOf('a') });
+  await steps.UpdateNodeBinaryVersion(ref);
+  const failed = { status: 'failed', ended_at: new Date(), reasons: '[{"code": "health_regressed", "params": {}}]' };
+  await database.db.updateTable('health_validations').set(failed).execute();
+  await answer('COMPENSATE', { outcome: Outcome.ROLLED_BACK, stoppedBecause: 'it was stopped' });
+  await steps.MarkNodeUpgradeFailed(ref);
+  expect(await database.db.selectFrom('rollout_nodes').select('downtime_ms').execute()).toEqual([
+    { downtime_ms: null },
+  ]);
+});
