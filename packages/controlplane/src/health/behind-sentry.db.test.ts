@@ -66,3 +66,35 @@ it.each([
 ])('the check of one of two sentries, whose validator %s', async (_, fleet, verdict) => {
   expect(await checkOfSentry(fleet)).toBe(verdict);
 });
+
+it.each([
+  ['follows the chain', () => ({ height: 900 }), 'failed'],
+  ['is down', (at) => ({ height: at < 10 ? 900 : null }), 'open sentries_away'],
+  ['has been back for a minute', (at) => ({ height: at > 240 ? 900 : null }), 'open sentries_away'],
+  ['has been back for three minutes', (at) => ({ height: at > 120 ? 900 : null }), 'failed'],
+  ['is cut off from the chain', () => ({ height: 5 }), 'open sentries_away', 50],
+])('the check of a node without peers or blocks, whose only sentry %s', async (_, judgedAt, verdict, lag = 0) => {
+  const { db, services } = fixture;
+  const chain = { chain_profile_id: randomUUID() };
+  const aNode = (more) => fixture.node({ ...chain, state: 'healthy', last_heartbeat_at: fixture.at(300), ...more });
+  const [node, sentry] = [await aNode({}), await aNode({ node_type: 'sentry', height: 5 })];
+  await aNode({ height: 900, height_grew_at: fixture.at(300), application_health: 'ok' });
+  const { id, rollout_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
+  await db
+    .updateTable('rollouts')
+    .set({ ...chain, status: 'running', ended_at: null })
+    .where('id', '=', rollout_id)
+    .execute();
+  const baseline = JSON.stringify({ healthy: true, heightGrowing: true, othersDown: [] });
+  await db.updateTable('health_validations').set({ baseline }).where('id', '=', id).execute();
+  await db
+    .updateTable('agent_sessions')
+    .set({ connected_at: fixture.at(-900) })
+    .execute();
+  await fixture.beats(node, 5, 300, () => ({ judged: { height: 5, application_health: 'degraded' } }));
+  await fixture.beats(sentry, 5, 300, (at) => ({ judged: judgedAt(at) }));
+  await db.updateTable('node_heartbeats').set({ lag }).where('node_id', '=', sentry.nodeId).execute();
+  await healthValidation(services, new ChainEvaluators(async () => chainHealth(), services.log)).run(fixture.at(301));
+  const { status, codes } = await fixture.validationRow(id);
+  expect([status, ...codes.filter((code) => code === 'sentries_away')].join(' ')).toBe(verdict);
+});

@@ -3,7 +3,7 @@ import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
-import { onlineAt } from '../nodes/liveness.ts';
+import { OFFLINE_AFTER_MS, onlineAt } from '../nodes/liveness.ts';
 import { PEERS_OF_PART } from '../nodes/node-readings.ts';
 import { SAMPLE } from './load-witnesses.ts';
 import type { OpenValidation } from './open-validations.ts';
@@ -11,6 +11,27 @@ import type { OpenValidation } from './open-validations.ts';
 /** See `HealthInput.validatorDoubt`. */
 export async function loadValidatorDoubt(db: Db, check: OpenValidation, now: Date): Promise<Reason | undefined> {
   return (await unseenValidator(db, check, now)) ?? lostPeer(db, check, now);
+}
+
+/** A sentry that is further behind has no new blocks to pass on. */
+const SERVING_LAG = 3;
+
+/** See `HealthInput.sentriesAwayAt`. */
+export async function loadSentriesAwayAt(db: Db, check: OpenValidation, now: Date): Promise<number | null> {
+  const since = new Date(check.since);
+  const { rows } = await sql<{ at: Date | null }>`
+    with sentries as (
+      select id from nodes where chain_profile_id = ${check.chainProfileId} and node_type = ${SENTRY}
+         and removed_at is null and height is not null
+       order by last_heartbeat_at desc nulls last limit ${SAMPLE}),
+    served as (
+      select received_at as at from node_heartbeats
+       where node_id = any(array(table sentries)) and received_at > ${since}
+         and judged ->> 'height' is not null and coalesce(lag, 0) <= ${SERVING_LAG}
+      union all values (${since}::timestamptz), (${now}::timestamptz))
+    select max(at) as at from (select at, at - lag(at) over (order by at) as gap from served) gaps
+     where gap > make_interval(secs => ${OFFLINE_AFTER_MS / 1000}) and exists (table sentries)`.execute(db);
+  return rows[0]?.at?.getTime() ?? null;
 }
 
 /** A validator that was signing when its agent fell silent. After a day, it must not hold up every sentry any longer. */

@@ -8,7 +8,7 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { keepReasons } from '../health-checks/check-results.ts';
 import { silenceCountsFrom } from '../nodes/liveness.ts';
 import { loadControls } from '../rollouts/snapshot/load-rollout-snapshot.ts';
-import { loadValidatorDoubt } from './behind-sentry.ts';
+import { loadSentriesAwayAt, loadValidatorDoubt } from './behind-sentry.ts';
 import type { ChainEvaluators, KnownChain } from './chain-evaluators.ts';
 import { endValidation, escalateStall, markStalled } from './end-validation.ts';
 import { maxBlockIntervalMs, READINGS_CHANNEL } from './heartbeat-ingest.ts';
@@ -99,9 +99,10 @@ async function evaluate(
     if (validatorDoubt) return evaluateHealth({ ...input, validatorDoubt });
   }
   if (verdict.kind !== 'failed') return verdict;
-  // One-way data can only prevent a failure, so the many checks that go well need no query for it.
+  // These can only prevent a failure, so the many checks that go well need no query for them.
   const oneWayData = await loadOneWayData(db, validation, chain, new Date(input.now));
-  return oneWayData ? evaluateHealth({ ...input, policy: { ...input.policy, oneWayData } }) : verdict;
+  const sentriesAwayAt = isSentry ? null : await loadSentriesAwayAt(db, validation, new Date(input.now));
+  return evaluateHealth({ ...input, sentriesAwayAt, policy: { ...input.policy, ...(oneWayData && { oneWayData }) } });
 }
 
 /** A stalled check stays stalled until it passes or fails. Its rollout has paused, and an operator may resolve it. */

@@ -254,6 +254,7 @@ export const WAITING_REASONS = {
   keys_added: { from: 'proof', next: 'Stop the validator now, and find out where the keys came from.' },
   stopped_signing: { from: 'proof', next: "Read the node's log, and that of its remote signer." },
   misses_more: { from: 'proof', next: 'Nothing; further blocks show whether that is chance.' },
+  sentries_away: { from: 'proof', next: 'Bring a sentry back.' },
   lost_ground: { from: 'proof', next: 'Nothing; the next blocks decide.' },
   falls_behind: { from: 'proof', next: 'Nothing; the check fails if the gap keeps widening.' },
   validator_cut_off: { from: 'proof', next: "Read that validator's log, and check its peers." },

@@ -4,7 +4,7 @@ import { isHalted } from './chain-height.ts';
 import { crashOf, graceEnd, silence } from './failed-criteria.ts';
 import { hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
-import { type HeightProgress, heightProgress, stoodStillLately } from './height-progress.ts';
+import { type HeightProgress, heightProgress, standstillMs, stoodStillLately } from './height-progress.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, startupDeadline } from './startup.ts';
 import type { Evidence } from './undo-rule.ts';
@@ -61,11 +61,22 @@ export function diagnose(seen: Observation, input: HealthInput): Diagnosis {
   if (absent) return absent;
   if (seen.symptoms.some(({ code }) => !EXCUSABLE.includes(code))) return WORSE;
   const diagnosis = byProgress(seen, last, until, input);
-  // A host that has lost the control plane may have lost its peers too.
-  const mayHaveBeenCutOff = input.reconnectedAt != null && input.now < input.reconnectedAt + REDIAL_MS;
-  return diagnosis.evidence === 'worse' && mayHaveBeenCutOff
-    ? { ...diagnosis, evidence: 'inconclusive', until }
-    : diagnosis;
+  return diagnosis.evidence === 'worse' ? unlessCutOff(diagnosis, seen, until, input) : diagnosis;
+}
+
+/** A host that has lost the control plane may have lost its peers too, and so may a node whose sentries were away. */
+function unlessCutOff(
+  worse: Diagnosis,
+  { symptoms, answered }: Observation,
+  until: number,
+  input: HealthInput,
+): Diagnosis {
+  const isRecent = (at?: number | null): boolean => at != null && input.now < at + REDIAL_MS;
+  const excused: Diagnosis = { ...worse, evidence: 'inconclusive', until };
+  if (isRecent(input.reconnectedAt)) return excused;
+  const reasons = [...(worse.reasons ?? symptoms), reason('sentries_away')];
+  const hadNoBlocks = stoodStillLately(answered, input) || standstillMs(answered, input) > 0;
+  return hadNoBlocks && isRecent(input.sentriesAwayAt) ? { ...excused, reasons } : worse;
 }
 
 /** A migration is over only when the node shows new blocks, or answers at all if it has no height. */

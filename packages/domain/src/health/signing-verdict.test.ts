@@ -44,6 +44,12 @@ describe('a validator that signed before', () => {
     expect([outcome(checked), checked.at]).toEqual(['failed stopped_signing', 31]);
   });
 
+  test('is excused by the loss of all sentries only if it has lost its blocks too', () => {
+    const stuck = { readingAt: (at) => validator().readingAt(Math.min(at, 10)), stallsAt: 10, unhealthyFrom: 10 };
+    expect(outcome(upgrade(stuck, { areSentriesAway: true }))).toMatch(/^stalled .*sentries_away/);
+    expect(outcome(upgrade(validator(missing(0)), { areSentriesAway: true }))).toBe('failed stopped_signing');
+  });
+
   test('is not undone for the blocks that it missed while its host was cut off', () => {
     expect(outcome(upgrade(validator(missing(5, 90)), { cutOff: [10, 140] }))).toBe('healthy health_passed');
   });

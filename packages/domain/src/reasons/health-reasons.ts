@@ -82,6 +82,10 @@ export const HEALTH_REASONS = {
     severity: 'warning',
     sentence: 'The validator missed {missed} {unit}s, which is more than before the upgrade.',
   },
+  sentries_away: {
+    severity: 'warning',
+    sentence: 'All sentries of its chain have been down, silent or behind, so the release may not be the cause.',
+  },
   lost_ground: {
     severity: 'warning',
     sentence: 'The node was falling behind, and has yet to show that it keeps pace with new blocks.',

@@ -43,6 +43,7 @@ export interface Scenario {
   readonly chainResumesAt?: number;
   /** No heartbeat arrives between these times, and the agent then connects again. */
   readonly cutOff?: readonly [from: number, to: number];
+  readonly areSentriesAway?: boolean;
   readonly blockSeconds?: number;
   readonly heartbeatSeconds?: number;
   /** The default is one minute. Null if the profile has none. */
@@ -137,6 +138,7 @@ export function check(scenario: Scenario, seconds = 900): Checked {
     const verdict = evaluateHealth({
       ...fixed,
       bystanders,
+      sentriesAwayAt: scenario.areSentriesAway ? now : null,
       now,
       restartsAtStart: 0,
       readings,

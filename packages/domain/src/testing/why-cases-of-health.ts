@@ -38,6 +38,7 @@ export const HEALTH_CASES = {
   keys_added: checking(reason('keys_added', { before: '8 keys', now: '9 keys' })),
   stopped_signing: checking(reason('stopped_signing', { cause: 'it missed the last 10 blocks' })),
   misses_more: checking(reason('misses_more', { missed: '8 of its last 20', unit: 'block' })),
+  sentries_away: checking(reason('sentries_away')),
   lost_ground: checking(reason('lost_ground')),
   falls_behind: checking(reason('falls_behind', { lag: 12 })),
   validator_cut_off: checking(reason('validator_cut_off', { validator: 'val-1', cause: 'it gets no new blocks' })),
