@@ -95,6 +95,12 @@ function dangerOf(holders: readonly KeyHolder[]): { advice: string; suffix: stri
       suffix: ':running',
     };
   }
+  if (silent && (signer?.state ?? 'stopped') === 'stopped') {
+    return {
+      advice: `${silent.name} does not report, and may be running with it. Start no other node with it until you know that ${silent.name} cannot sign. A key that signs twice is slashed.`,
+      suffix: signer ? `:running:${signer.nodeId}` : '',
+    };
+  }
   if (signer && silent) {
     return {
       advice: `${signer.name} ${signs(signer) ? 'runs' : 'may run'} with it, and ${silent.name} may too: it does not report, and was not seen to stop. Make sure now that ${silent.name} cannot sign and will not start when its host boots. If you cannot, stop ${signer.name}. A key that signs twice is slashed.`,

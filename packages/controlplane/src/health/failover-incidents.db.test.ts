@@ -191,7 +191,7 @@ it('a restart of the node that has taken over from a dead host neither ends its 
   const [{ id }] = await duplicates();
   for (const report of [STOPPED, { ...STOPPED, active: true, mainPid: 8 }, withKey]) {
     await signer.report(report);
-    expect(await duplicates()).toMatchObject([{ id, summary: expect.stringContaining('was not seen to stop') }]);
+    expect(await duplicates()).toMatchObject([{ id, summary: expect.stringContaining('does not report') }]);
   }
 });
 
@@ -240,4 +240,26 @@ it('a release that loses the key does not end the page for a dead host that has 
   expect(await duplicates()).toMatchObject([{ id }]);
   await signer.set({ state: 'degraded', maintenance_owner: null });
   expect(await duplicates()).toEqual([]);
+});
+
+it.each([0, 90])(
+  'a silent host is still named, and nobody is told to stop a node, %s s after the signer has stopped',
+  async (seconds) => {
+    const { signer, dead, open } = await failedOverFromDeadHost();
+    await signer.report(STOPPED);
+    await sql`update node_components set keys_loaded_at = keys_loaded_at - make_interval(secs => ${seconds})
+             where node_id in (${signer.nodeId}, ${dead.nodeId})`.execute(fixture.db);
+    const { summary } = (await open()).find(({ category }) => category === 'duplicate_key');
+    expect(summary).toContain(`${(await findNode(fixture.db, dead.nodeId)).name} does not report`);
+    expect(summary).not.toContain(', stop ');
+  },
+);
+
+it('a validator whose upgrade gets no confirmation for its start is paged for before that wait is over', async () => {
+  const { standby } = await failedOver();
+  const categories = async (seconds) => (await standby.incidents(seconds)).map(({ category }) => category);
+  await standby.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await standby.report({ ...STOPPED, asksToStart: true });
+  expect(await categories(20)).not.toContain('validator_not_signing');
+  expect(await categories(40)).toContain('validator_not_signing');
 });

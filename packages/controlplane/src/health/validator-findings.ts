@@ -7,6 +7,7 @@ import type { Db } from '../db/database.ts';
 import { type Finding, type LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
 import { loadSharedKeys, type SharedKeys, startBansOf } from '../nodes/shared-keys.ts';
+import { loadStartRequests } from '../nodes/start-requests.ts';
 import { chainsOf, hostOf, type Suspect } from './suspects.ts';
 
 export const ACTOR = 'system:validator-watch';
@@ -17,6 +18,8 @@ const OFFLINE_MS = 10_000;
 const UNKNOWN_MS = 120_000;
 /** Its health check may wait much longer for peers than the chain waits for its signatures. */
 const CUT_OFF_IN_CHECK_MS = 60_000;
+/** A start is usually confirmed within two heartbeats. */
+const UNCONFIRMED_MS = 30_000;
 /** A validator that has never signed here may still be syncing. */
 const NEVER_SIGNED_MS = 1_800_000;
 /** After a restart, a beacon node knows nothing about liveness for up to two epochs. */
@@ -46,6 +49,7 @@ export async function validatorFindings(
   const validators = suspects.filter((one): one is Validator => one.signing !== null && !one.isReplaced);
   const shared = validators.some(isInDoubt) ? await loadSharedKeys(db) : [];
   const bans = startBansOf(shared);
+  const requests = validators.some(isDownInUpgrade) ? await loadStartRequests(db) : [];
   const isAccepted = async (finding: Finding): Promise<boolean> => (await incidents.accepted(db, [finding])).size > 0;
   const findings: Finding[] = [];
   for (const validator of validators) {
@@ -56,7 +60,13 @@ export async function validatorFindings(
     }
     if (!isInDoubt(validator)) continue;
     const rivals = { holder: bans.get(id)?.[0]?.holder, silent: silentRivalOf(id, shared, around.isRecovering) };
-    const finding = { ...findingOf(validator, around, rivals), isAccepted: resolvedAfter(validator.signedAt) };
+    const isUnconfirmed =
+      isDownInUpgrade(validator) && !around.isRecovering && requests.some(({ nodeId }) => nodeId === id);
+    const finding = {
+      ...findingOf(validator, around, rivals),
+      ...(isUnconfirmed && { isExcused: false, lastsMs: UNCONFIRMED_MS }),
+      isAccepted: resolvedAfter(validator.signedAt),
+    };
     // Whoever resolves the incident of a changed key says that the validator has moved away on purpose.
     if (hasLostKeys(signing) && (await isAccepted(finding))) await forgetSigning(db, id);
     else findings.push(finding);
@@ -65,6 +75,10 @@ export async function validatorFindings(
 }
 
 type Validator = Suspect & { readonly signing: Signing };
+
+function isDownInUpgrade({ inMaintenance, conditions }: Suspect): boolean {
+  return inMaintenance && conditions.Running.status === 'false';
+}
 
 /** One that misses many turns still signs, and nobody must start its key elsewhere for that. */
 export function isInDoubt({ conditions: { Signing } }: Suspect): boolean {
