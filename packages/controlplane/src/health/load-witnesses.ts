@@ -8,10 +8,15 @@ import type { Db } from '../db/database.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { onlineAt, silenceCountsFrom } from '../nodes/liveness.ts';
 import { HAS_NO_PEERS } from '../nodes/node-readings.ts';
-import type { OpenValidation } from './open-validations.ts';
 
 /** Node IDs are random, so the first ones are a fair sample of a large fleet. */
 export const SAMPLE = 101;
+
+interface CheckedChain {
+  readonly rolloutId: string;
+  readonly chainProfileId: string;
+  readonly blockIntervalMs: number | null;
+}
 
 interface Row extends Omit<HeightWitness, 'reference'> {
   readonly chain: string;
@@ -58,11 +63,7 @@ export async function loadWitnesses(
  */
 export async function loadPeerHeights(
   db: Db,
-  {
-    rolloutId,
-    chainProfileId: chain,
-    blockIntervalMs,
-  }: Pick<OpenValidation, 'rolloutId' | 'chainProfileId' | 'blockIntervalMs'>,
+  { rolloutId, chainProfileId: chain, blockIntervalMs }: CheckedChain,
   when: Omit<WitnessClock, 'blockIntervalMs'>,
 ): Promise<PeerHeights | null> {
   const clock = { ...when, blockIntervalMs };
