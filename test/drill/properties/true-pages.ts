@@ -110,7 +110,10 @@ function hiddenSigner(now: Instant, { id, category, node, summary }: Incident): 
 
 function blamesGoodRelease(now: Instant, { category, node, summary }: Incident): boolean {
   if (category !== 'upgrade_regressed' || node === null) return false;
-  const isHit = now.was('interrupted', node) || now.was('impaired', node);
+  // The product can see this cause.
+  const hasLostSentries =
+    Object.keys(now.sample.nodes).filter((name) => name.startsWith('sentry') && now.is('stopped', name)).length > 1;
+  const isHit = now.was('interrupted', node) || (now.was('impaired', node) && !hasLostSentries);
   return !isHit && summary.split(/[.,:]?(?: |$)/).some((word) => now.qualityOf(word) === 'good');
 }
 

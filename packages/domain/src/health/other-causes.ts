@@ -17,9 +17,9 @@ const RECENT_MS = 15_000;
 /** Up to when something else explains a node's trouble, in epoch milliseconds; null if nothing does now. */
 export function excusedUntil(input: WatchInput & OtherCauses, isBehindSentries: boolean): number | null {
   const { now, chain, passedAt, hasWitness, areSentriesDown, sentryChangedAt } = input;
-  if ((isBehindSentries && areSentriesDown) || (hasWitness && isHalted(chain, now))) return now;
   const recent = input.readings.filter(({ receivedAt }) => receivedAt > now - RECENT_MS);
   const getsNoBlocks = new Set(recent.map(({ height }) => height)).size === 1;
+  if ((areSentriesDown && (isBehindSentries || getsNoBlocks)) || (hasWitness && isHalted(chain, now))) return now;
   // Either release may be the cause, so the node stays in doubt until the sentry has been judged.
   return getsNoBlocks && (sentryChangedAt ?? 0) > passedAt ? now - RECENT_MS : null;
 }
