@@ -155,6 +155,17 @@ describe('crashes fail early', () => {
     expect(reported({ readings, now: START + 6_000 })).toMatch(/^wait/);
   });
 
+  test('after two crashes, a short health wait grows to twice the time between them', () => {
+    const until = (end) => ({
+      readings: Array.from({ length: end / 5 }, (_, i) =>
+        good(5 * i + 5, { restarts: Math.min(2, Math.floor(i / 8)) }),
+      ),
+      policy: { waitMs: 20_000 },
+      now: START + end * 1000,
+    });
+    expect([130, 175].map((end) => reported(until(end)))).toEqual(['wait health_window', 'healthy']);
+  });
+
   test('a chain may allow more', () => {
     const readings = minute((second) => ({ restarts: second / 5 })).slice(0, 6);
     expect(reported({ readings, policy: { maxRestarts: 10 }, now: START + 30_000 })).toMatch(/^wait/);

@@ -127,8 +127,8 @@ function afterStart(
   answered: readonly HealthReading[],
   input: HealthInput,
 ): HealthVerdict {
-  const { now, policy } = input;
-  const windowEnd = waitBeganAt(readings, answered, input) + policy.waitMs;
+  const { now } = input;
+  const windowEnd = waitEndsAt(readings, answered, input);
   const open = doubts(readings, input);
   if (now < windowEnd) {
     const watching = reason('health_window', { until: isoTime(windowEnd) });
@@ -152,15 +152,21 @@ function afterStart(
   return failAt(graceEnd(Math.max(windowEnd, contactAt, lastGoodAt(readings, input)), input), open, input);
 }
 
-/** At the first answer of the current process; at the end of the command for a node that answered from the start. */
-function waitBeganAt(
+/**
+ * The wait begins at the first answer of the current process, or at the end of the command for a node that answered from
+ * the start. After repeated crashes it must be long enough to see the next one.
+ */
+function waitEndsAt(
   readings: readonly HealthReading[],
   answered: readonly HealthReading[],
   input: HealthInput,
 ): number {
   const [first] = answered;
-  if (first === undefined) return input.commandEndedAt;
-  return first === readings[0] && restartsSinceStart(readings, input) === 0 ? input.commandEndedAt : first.receivedAt;
+  const { commandEndedAt, policy } = input;
+  const restarts = first === undefined ? 0 : restartsSinceStart(readings, input);
+  if (first === undefined || (first === readings[0] && restarts === 0)) return commandEndedAt + policy.waitMs;
+  const usualUptimeMs = restarts < 2 ? 0 : (first.receivedAt - commandEndedAt) / restarts;
+  return first.receivedAt + Math.max(policy.waitMs, Math.min(2 * usualUptimeMs, UNCLEAR_MS));
 }
 
 function failAt(deadline: number, reasons: readonly Reason[], { now }: HealthInput): HealthVerdict {
