@@ -208,17 +208,17 @@ export const REASONS = {
   // pauses and final results
   failure_threshold_exceeded: {
     severity: 'warning',
-    sentence: '{failed} of {attempted nodes} failed, more than the threshold of {threshold}.',
+    sentence: '{failed} of {attempted nodes} failed, more than the threshold of {threshold}.{detail?}',
   },
   failure_class_limit: {
     severity: 'critical',
-    sentence: '{failed nodes} failed because of {by}. The limit for this failure class is {limit}.',
+    sentence: '{failed nodes} failed because of {by}. The limit for this failure class is {limit}.{detail?}',
   },
   max_failures_exceeded: {
     severity: 'warning',
-    sentence: '{failed nodes} failed, more than the limit of {limit}.',
+    sentence: '{failed nodes} failed, more than the limit of {limit}.{detail?}',
   },
-  canary_failed: { severity: 'warning', sentence: 'A canary failed: {node}.' },
+  canary_failed: { severity: 'warning', sentence: 'A canary failed: {node}.{detail?}' },
   canary_not_proven: { severity: 'warning', sentence: 'No canary has run the release, so it is untested.' },
   canary_unhealthy: { severity: 'warning', sentence: 'A canary is not healthy after its upgrade: {node} is {state}.' },
   all_nodes_ended: {

@@ -227,7 +227,7 @@ async function raiseIncident(
 
 /**
  * A sentence about what a failed attempt has left on the host. It rests on the agent's answer, because the latest
- * heartbeat may be from before the failure. Trouble is told in the past tense, because the incident may outlast it.
+ * heartbeat may be from before the failure. Trouble is reported in the past tense, because the incident may outlast it.
  * @param report the answer to the attempt's last command; null if there was none
  */
 export function whatRuns(target: string, row: Row, report: Report | null): string {

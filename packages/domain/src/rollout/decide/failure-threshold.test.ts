@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { FailureClass } from '../../attempt/failure-class.ts';
+import { messageOf } from '../../reasons/reasons.ts';
 import { reported } from '../../testing/decision-line.ts';
 import { aControl, aRow, aSnapshot, ended, inFlight, type SnapshotParts } from '../../testing/snapshot-builder.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
@@ -178,4 +179,16 @@ describe('failure classes', () => {
     const nodes = [...well, failed('a', 'artifact'), failed('b', 'state'), later];
     expect(reported(decideNext(aSnapshot({ rollout: plain, nodes }), now))).toBe('run z#1 (running)');
   });
+});
+
+test.each([
+  ['failure_threshold_exceeded', {}],
+  ['max_failures_exceeded', { maxFailures: 0 }],
+  ['failure_class_limit', { failureClasses: { artifact: 0, infrastructure: 0, state: 0 } }],
+  ['canary_failed', { strategy: 'canary' }],
+])('the pause %s names the node that failed last, and why', (code, rollout) => {
+  const failed = (id, endedAt, error) => ({ ...ended(id, 'failed'), failureClass: 'artifact', endedAt, error });
+  const nodes = [failed('a', 900, 'panic: no key\nUsage:'), failed('b', 800, 'Earlier.'), aRow('z', { batchIndex: 1 })];
+  const { reason } = decideNext(aSnapshot({ rollout, nodes }), now);
+  expect([reason.code, messageOf(reason)]).toEqual([code, expect.stringMatching(/\. On a: panic: no key\.$/)]);
 });

@@ -1,7 +1,7 @@
 import { FAILURE_CLASSES, type FailureClass } from '../../attempt/failure-class.ts';
 import { type Reason, reason } from '../../reasons/reasons.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
-import { type DecisionContext, isFailure, isForced } from '../snapshot/decision-context.ts';
+import { type DecisionContext, isFailure, isForced, latestFailure } from '../snapshot/decision-context.ts';
 import type { RolloutFacts, RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 
 /** What the threshold compares. */
@@ -65,7 +65,13 @@ export function classReason({ snapshot, controls }: DecisionContext): Reason | n
     const since = controls.resume?.createdAt ?? Number.NEGATIVE_INFINITY;
     const failed = rows.filter(({ endedAt }) => (endedAt ?? 0) > since);
     if (failed.length <= limits[kind]) continue;
-    const params = { class: kind, failed: failed.length, limit: limits[kind], by: CLASS_TEXTS[kind] };
+    const params = {
+      class: kind,
+      failed: failed.length,
+      limit: limits[kind],
+      by: CLASS_TEXTS[kind],
+      ...latestFailure(failed),
+    };
     return reason(
       'failure_class_limit',
       params,
@@ -78,13 +84,22 @@ export function classReason({ snapshot, controls }: DecisionContext): Reason | n
 /** The reason for exceeding the failure ratio, with the current counts. */
 export function ratioReason({ snapshot, controls }: DecisionContext): Reason {
   const { attempted, failed } = countedFailures(snapshot, controls.resume);
-  return reason('failure_threshold_exceeded', { failed, attempted, threshold: snapshot.rollout.failureThreshold });
+  return reason('failure_threshold_exceeded', {
+    failed,
+    attempted,
+    threshold: snapshot.rollout.failureThreshold,
+    ...latestFailure(countedRows(snapshot.nodes, snapshot.rollout)),
+  });
 }
 
 /** The reason for exceeding the absolute limit, with the current counts. */
 export function maxFailuresReason({ snapshot, controls }: DecisionContext): Reason {
   const { failed } = countedFailures(snapshot, controls.resume);
-  return reason('max_failures_exceeded', { failed, limit: snapshot.rollout.maxFailures ?? 0 });
+  return reason('max_failures_exceeded', {
+    failed,
+    limit: snapshot.rollout.maxFailures ?? 0,
+    ...latestFailure(countedRows(snapshot.nodes, snapshot.rollout)),
+  });
 }
 
 /**

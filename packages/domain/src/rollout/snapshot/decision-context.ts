@@ -1,3 +1,4 @@
+import type { Reason } from '../../reasons/reasons.ts';
 import { isEndedNode, isInFlight } from '../../state/node-upgrade-status.ts';
 import { type EffectiveControls, effectiveControls } from '../../state/rollout-control.ts';
 import { OFFER_AGAIN_AFTER_MS } from './rollout-decision.ts';
@@ -76,4 +77,11 @@ export function earliestOfferExpiry(rows: readonly RolloutNodeFacts[], now: numb
     if (earliest === null || lapse < earliest) earliest = lapse;
   }
   return earliest;
+}
+
+/** The `detail` of a pause for failures, because whoever is notified of it may see nothing else. */
+export function latestFailure(rows: readonly RolloutNodeFacts[]): Reason['params'] {
+  const [latest] = rows.filter(isFailure).sort((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0));
+  const line = latest?.error?.split('\n')[0];
+  return line ? { detail: `On ${latest.nodeId}: ${line.replace(/\.?$/, '.')}` } : {};
 }

@@ -165,6 +165,8 @@ export interface RolloutNodeFacts {
   readonly statusReason?: string | null;
   /** The class of its failure; null or omitted if unknown. */
   readonly failureClass?: FailureClass | null;
+  /** Why its latest attempt failed. */
+  readonly error?: string | null;
   readonly phase: UpgradePhase | null;
   /** Attempts started so far. */
   readonly attemptCount: number;

@@ -4,7 +4,7 @@ import type { NodeState } from '../../state/node-state.ts';
 import { isEndedNode } from '../../state/node-upgrade-status.ts';
 import type { RolloutControl } from '../../state/rollout-control.ts';
 import { isoTime } from '../../time/iso-time.ts';
-import { type DecisionContext, isFailure, wantsAttempt } from '../snapshot/decision-context.ts';
+import { type DecisionContext, isFailure, latestFailure, wantsAttempt } from '../snapshot/decision-context.ts';
 import type { RolloutNodeFacts, RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { type BatchVerdict, GO, type RolloutStrategy } from './rollout-strategy.ts';
 
@@ -41,7 +41,7 @@ export function canaryBatchEnded(snapshot: RolloutSnapshot): boolean {
 
 function failedReason(failures: readonly RolloutNodeFacts[]): Reason {
   const ids = failures.map((row) => row.nodeId);
-  return reason('canary_failed', { node: ids.join(', ') }, ids);
+  return reason('canary_failed', { node: ids.join(', '), ...latestFailure(failures) }, ids);
 }
 
 function unhealthyReason(canaries: readonly RolloutNodeFacts[], { fleet }: RolloutSnapshot): Reason | null {
