@@ -80,7 +80,8 @@ describe.each(RELEASES)('what %s stored', { concurrent }, (release) => {
     });
 
     it('returns every field that the release returned, with the same value', async () => {
-      expect(await lostAnswers(answers, site.hoodctl)).toEqual([]);
+      // One late probe makes a node's health unknown until the next.
+      await expect.poll(() => lostAnswers(answers, site.hoodctl), { timeout: 60_000, interval: 2_000 }).toEqual([]);
     });
   });
 
