@@ -56,6 +56,19 @@ export const truePages: Property = {
         return signer ? [[incident.id, `${signer} signs, and this page does not name it: ${incident.summary}`]] : [];
       }),
   }),
+  'page-outlasts-failover': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: ({ sample: { said }, signers }) => {
+      const signer = signers.find((name) => said?.nodes[name]?.signing === 'signing');
+      return (said?.incidents ?? [])
+        .filter(
+          ({ category, node }) => category === 'validator_not_signing' && said?.nodes[node ?? '']?.state === 'down',
+        )
+        .flatMap(({ id, summary }): Finding[] =>
+          signer ? [[id, `${signer} has taken over, and this is open: ${summary}`]] : [],
+        );
+    },
+  }),
   'page-blames-a-good-release': whileHeard({
     seconds: 0,
     find: (now) =>

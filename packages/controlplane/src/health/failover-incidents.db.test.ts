@@ -195,15 +195,32 @@ it('a restart of the node that has taken over from a dead host neither ends its 
   }
 });
 
-it('the page for a dead validator stands for its host after a failover too', async () => {
-  const { dead } = await failedOverFromDeadHost();
+it('the page for a dead validator ends when another node signs with its key, and that node answers for it', async () => {
+  const { old: signer, standby: dead, withKey } = await failedOver();
+  const others = async () => (await dead.incidents(120)).filter(({ category }) => category !== 'duplicate_key');
+  await silence(dead);
+  await dead.set({ state: 'down', last_heartbeat_at: new Date(0) });
   await fixture.db
     .updateTable('agent_sessions')
     .set({ hostname: dead.nodeId })
     .where('node_id', '=', dead.nodeId)
     .execute();
-  const categories = (await dead.incidents(120)).map(({ category }) => category);
-  expect(categories.filter((one) => one !== 'duplicate_key')).toEqual(['validator_not_signing']);
+  expect(await others()).toMatchObject([{ category: 'validator_not_signing' }]);
+  for (const report of [withKey, STOPPED]) {
+    await signer.report(report);
+    expect(await others()).toMatchObject([{ category: 'host_offline', severity: 'warning' }]);
+  }
+  expect(await isPaged(signer)).toBe(true);
+});
+
+it('the signatures of another key do not end the page for a dead validator', async () => {
+  const chain = randomUUID();
+  const [dead, other] = [await aNode({ chain }), await aNode({ chain })];
+  await dead.report(signs('SS'));
+  await dead.set({ state: 'down', last_heartbeat_at: new Date(0) });
+  await fixture.db.deleteFrom('agent_sessions').where('node_id', '=', dead.nodeId).execute();
+  await other.report(signs('SS', { keys: { identity: 'BB', count: 1 } }));
+  expect(await isPaged(dead)).toBe(true);
 });
 
 it('the page after a failover from a dead host outlasts an outage of the other agent and of the control plane', async () => {
@@ -243,7 +260,7 @@ it('a release that loses the key does not end the page for a dead host that has 
 });
 
 it.each([0, 90])(
-  'a silent host is still named, and nobody is told to stop a node, %s s after the signer has stopped',
+  'a silent host is still named, and the page asks for no stop, %s s after the signer has stopped',
   async (seconds) => {
     const { signer, dead, open } = await failedOverFromDeadHost();
     await signer.report(STOPPED);
@@ -262,4 +279,16 @@ it('a validator whose upgrade gets no confirmation for its start is paged for be
   await standby.report({ ...STOPPED, asksToStart: true });
   expect(await categories(20)).not.toContain('validator_not_signing');
   expect(await categories(40)).toContain('validator_not_signing');
+});
+
+it('the page for an unconfirmed start names the nodes that it waits for, and the way out', async () => {
+  const { chain, old, standby } = await failedOver();
+  const silent = await aNode({ chain });
+  await silent.report({});
+  await standby.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await standby.report({ ...STOPPED, asksToStart: true });
+  await old.report(STOPPED);
+  const { summary } = (await standby.incidents(40)).find(({ category }) => category === 'validator_not_signing');
+  expect(summary).toContain(`may be in use on ${(await findNode(fixture.db, silent.nodeId)).name}.`);
+  expect(summary).toContain('start-node --force');
 });

@@ -1,3 +1,4 @@
+import { someNames } from '@hoodcloud/contracts/http/timed-fork-text';
 import { isUnaccountedFor } from '@hoodcloud/domain/guards/start-ban';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
@@ -7,7 +8,7 @@ import type { Db } from '../db/database.ts';
 import { type Finding, type LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
 import { loadSharedKeys, type SharedKeys, startBansOf } from '../nodes/shared-keys.ts';
-import { loadStartRequests } from '../nodes/start-requests.ts';
+import { awaitedNodes, loadStartRequests } from '../nodes/start-requests.ts';
 import { chainsOf, hostOf, type Suspect } from './suspects.ts';
 
 export const ACTOR = 'system:validator-watch';
@@ -50,6 +51,7 @@ export async function validatorFindings(
   const shared = validators.some(isInDoubt) ? await loadSharedKeys(db) : [];
   const bans = startBansOf(shared);
   const requests = validators.some(isDownInUpgrade) ? await loadStartRequests(db) : [];
+  const asking = new Set(requests.map(({ nodeId }) => nodeId));
   const isAccepted = async (finding: Finding): Promise<boolean> => (await incidents.accepted(db, [finding])).size > 0;
   const findings: Finding[] = [];
   for (const validator of validators) {
@@ -59,9 +61,12 @@ export async function validatorFindings(
       else findings.push(loss);
     }
     if (!isInDoubt(validator)) continue;
-    const rivals = { holder: bans.get(id)?.[0]?.holder, silent: silentRivalOf(id, shared, around.isRecovering) };
-    const isUnconfirmed =
-      isDownInUpgrade(validator) && !around.isRecovering && requests.some(({ nodeId }) => nodeId === id);
+    const rivals = {
+      holder: bans.get(id)?.[0]?.holder,
+      silent: silentRivalOf(id, shared, around.isRecovering),
+      awaited: requests.flatMap((request) => (request.nodeId === id ? awaitedNodes(request, asking, shared) : [])),
+    };
+    const isUnconfirmed = isDownInUpgrade(validator) && !around.isRecovering && asking.has(id);
     const finding = {
       ...findingOf(validator, around, rivals),
       ...(isUnconfirmed && { isExcused: false, lastsMs: UNCONFIRMED_MS }),
@@ -110,6 +115,8 @@ interface Rivals {
   readonly holder: string | undefined;
   /** It was not seen to stop. No ban names it once this node has loaded the key too, even for a moment at boot. */
   readonly silent: string | undefined;
+  /** Its start waits for their reports. */
+  readonly awaited: readonly string[];
 }
 
 /** After an outage of the control plane, a node that was last seen stopped may have taken over too. */
@@ -170,7 +177,11 @@ function timingOf(validator: Validator, { haltedChains }: Surroundings): Pick<Fi
   return { lastsMs: signedAt === null ? NEVER_SIGNED_MS : usual, isExcused };
 }
 
-function adviceOf({ name: node, signing }: Validator, hasNoBlocks: boolean, { holder, silent }: Rivals): string {
+function adviceOf(
+  { name: node, signing }: Validator,
+  hasNoBlocks: boolean,
+  { holder, silent, awaited }: Rivals,
+): string {
   const { missableBlocks } = signing;
   const left =
     missableBlocks === null
@@ -181,9 +192,13 @@ function adviceOf({ name: node, signing }: Validator, hasNoBlocks: boolean, { ho
   const peers = hasNoBlocks
     ? 'If it has no peers although its sentries work, restart it, because it may have given up on them. '
     : '';
+  const next =
+    awaited.length === 0
+      ? 'Read its log.'
+      : `Its agent does not start it, because its key may be in use on ${someNames(awaited)}. Make sure that no other node signs. Then, once the upgrade has left ${node} down, run hoodcloud-agent start-node --force on its host.`;
   return holder
     ? warning(holder, 'taken over its')
-    : `${left}Read its log. ${silent ? warning(silent, 'the same') : `${peers}Do not start its key on another host until this one is stopped for certain.`}`;
+    : `${left}${next} ${silent ? warning(silent, 'the same') : `${peers}Do not start its key on another host until this one is stopped for certain.`}`;
 }
 
 export function criticalFinding(

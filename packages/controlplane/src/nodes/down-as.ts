@@ -1,4 +1,5 @@
 import type { DownAs } from '@hoodcloud/domain/node/down-as';
+import { OFFLINE_AFTER_MS } from '@hoodcloud/domain/node/silence';
 import { sql } from 'kysely';
 import { IS_IN_CHECK } from './shared-keys.ts';
 
@@ -29,9 +30,17 @@ export const DOWN_AS = sql<DownAs | null>`case
 export const IS_STOPPED_IN_CHECK = sql`exists (
   select from node_components c where c.node_id = n.id and not c.active and not c.crashed and ${IS_IN_CHECK})`;
 
-/** The node `n` has signed, and is down while another signs in its place. */
+/** The node `n` is silent, and another has signed with its key since. That one answers for the key even while it is down. */
+const HAS_SUCCESSOR = sql`(n.last_heartbeat_at < now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000}) and n.id in (
+  select id
+    from (select id, greatest(signed_at, last_heartbeat_at + make_interval(secs => ${OFFLINE_AFTER_MS / 1000})) as offline_at,
+                 max(signed_at) over (partition by chain_profile_id, signing #>> '{signedAs,identity}') as key_signed_at
+            from nodes where removed_at is null and signing #>> '{signedAs,identity}' <> '') signers
+   where key_signed_at > offline_at))`;
+
+/** The node `n` has signed, and is down or silent while another signs in its place. */
 export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
-  and ((${DOWN_AS}) = 'standby' or ${IS_STOPPED_IN_CHECK} and ${IS_COVERED})) is true)`;
+  and ((${DOWN_AS}) = 'standby' or ${IS_STOPPED_IN_CHECK} and ${IS_COVERED} or ${HAS_SUCCESSOR})) is true)`;
 
 /** The component `c` of the node `n` has reached its halt height, where it ends by itself. */
 export const IS_AT_HALT_HEIGHT = sql<boolean>`coalesce(abs(c.halt_height - n.height) <= 1, false)`;

@@ -1,4 +1,4 @@
-import { isKeyFree, type KeyRequest, mayHaveKeyUnseen, type Neighbour } from '@hoodcloud/domain/guards/start-ban';
+import { awaitedHolders, type KeyRequest, mayHaveKeyUnseen, type Neighbour } from '@hoodcloud/domain/guards/start-ban';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { MAY_RUN, type SharedKeys } from './shared-keys.ts';
@@ -31,7 +31,7 @@ export async function loadStartRequests(db: Db): Promise<StartRequest[]> {
      cross join lateral (
         select (extract(epoch from max(c.keys_loaded_at) filter (where a.key = any(c.local_keys))) * 1000)::float8 as "keySeenAt",
                coalesce(jsonb_agg(jsonb_build_object(
-                 'reportedAt', extract(epoch from c.updated_at) * 1000,
+                 'name', n.name, 'reportedAt', extract(epoch from c.updated_at) * 1000,
                  'withholdsKeys', coalesce(cardinality(c.local_keys), 0) > 0 and ${MAY_RUN}
                                     and c.keys_loaded_at is distinct from c.updated_at
                )) filter (where n.id <> a.node_id), '[]') as neighbours
@@ -47,12 +47,21 @@ export function checkedKeysOf(requests: readonly StartRequest[], shared: readonl
   const asking = new Set(requests.map(({ nodeId }) => nodeId));
   const checked = new Map([...asking].map((nodeId): [string, string[]] => [nodeId, []]));
   for (const request of requests) {
-    const { nodeId, binaryName, key, keySeenAt, neighbours } = request;
-    if (keySeenAt !== null && neighbours.some((node) => mayHaveKeyUnseen(request, keySeenAt, node))) continue;
-    const own = shared.filter(({ holders }) =>
-      holders.some((one) => one.nodeId === nodeId && one.binaryName === binaryName),
-    );
-    if (own.every(({ holders }) => isKeyFree(request, holders, asking))) checked.get(nodeId)?.push(key);
+    if (awaitedNodes(request, asking, shared).length === 0) checked.get(request.nodeId)?.push(request.key);
   }
   return checked;
+}
+
+/** The names of the nodes that have not shown that they leave its key alone. */
+export function awaitedNodes(
+  request: StartRequest,
+  asking: ReadonlySet<string>,
+  shared: readonly SharedKeys[],
+): string[] {
+  const { nodeId, binaryName, keySeenAt, neighbours } = request;
+  const unseen = neighbours.filter((node) => keySeenAt !== null && mayHaveKeyUnseen(request, keySeenAt, node));
+  const rivals = shared
+    .filter(({ holders }) => holders.some((one) => one.nodeId === nodeId && one.binaryName === binaryName))
+    .flatMap(({ holders }) => awaitedHolders(request, holders, asking));
+  return [...new Set([...rivals, ...unseen].map(({ name }) => name))];
 }

@@ -91,15 +91,19 @@ export interface KeyRequest {
 }
 
 /**
- * Whether this holder of a key may be started. Each other holder must have reported since the request that it is
+ * The other holders of a key that keep this one from being started. Each must have reported since the request that it is
  * down and not asking too. An earlier report proves nothing, because its node may have been started since.
  */
-export function isKeyFree(request: KeyRequest, holders: readonly KeyHolder[], asking: ReadonlySet<string>): boolean {
+export function awaitedHolders(
+  request: KeyRequest,
+  holders: readonly KeyHolder[],
+  asking: ReadonlySet<string>,
+): KeyHolder[] {
   const staysDown = ({ nodeId, state, reportedAt = 0 }: KeyHolder): boolean =>
     reportedAt >= request.askedAt && (state === 'stopped' || state === 'crashed') && !asking.has(nodeId);
   const own = holders.find(({ nodeId }) => nodeId === request.nodeId);
-  return holders.every(
-    (holder) => holder.nodeId === request.nodeId || staysDown(holder) || (own && hasReplaced(own, holder, request)),
+  return holders.filter(
+    (holder) => holder.nodeId !== request.nodeId && !staysDown(holder) && !(own && hasReplaced(own, holder, request)),
   );
 }
 
@@ -118,6 +122,7 @@ function hasReplaced(own: KeyHolder, old: KeyHolder, { askedAt }: KeyRequest): b
 
 /** A component of another node of the chain. */
 export interface Neighbour {
+  readonly name: string;
   /** Epoch milliseconds of its last report. */
   readonly reportedAt: number;
   /** It has had keys and may be running, but that report names none. */
