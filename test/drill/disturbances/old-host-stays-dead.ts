@@ -13,7 +13,7 @@ export const disturbance: Disturbance = {
     const ends = [run.declare('impaired', 'validator'), run.declare('interrupted', 'validator')];
     await host('validator').kill();
     await promoteStandby(run);
-    await run.sees(60, ({ said }) => said?.nodes.validator?.state === 'down');
+    await run.sees(60, ({ said }) => said?.nodes.validator?.state === 'unknown');
     return async () => {
       await host('validator').boot();
       await retireValidator(run, runtime.stop);

@@ -99,13 +99,7 @@ const PLANTED = [
   ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],
   ['two-signers-forgotten', pagedBriefly, span('second-signer')],
   ['page-hides-the-signer', pagedWithKey('rpc is not signing.')],
-  [
-    'page-outlasts-failover',
-    said({
-      nodes: { validator: { state: 'healthy', signing: 'signing' }, rpc: { state: 'down' } },
-      incidents: [{ ...INCIDENT, category: 'validator_not_signing', node: 'rpc' }],
-    }),
-  ],
+  ['page-outlasts-failover', pagedWithKey('validator has taken over its key.')],
   [
     'page-blames-a-good-release',
     said({ incidents: [{ ...INCIDENT, category: 'upgrade_regressed', summary: 'It went wrong on v1.0.1.' }] }),

@@ -58,12 +58,10 @@ export const truePages: Property = {
   }),
   'page-outlasts-failover': whileHeard({
     seconds: NOTICE_SECONDS,
-    find: ({ sample: { said }, signers }) => {
+    find: ({ sample: { said, nodes }, signers }) => {
       const signer = signers.find((name) => said?.nodes[name]?.signing === 'signing');
       return (said?.incidents ?? [])
-        .filter(
-          ({ category, node }) => category === 'validator_not_signing' && said?.nodes[node ?? '']?.state === 'down',
-        )
+        .filter(({ category, node }) => category === 'validator_not_signing' && !nodes[node ?? '']?.process)
         .flatMap(({ id, summary }): Finding[] =>
           signer ? [[id, `${signer} has taken over, and this is open: ${summary}`]] : [],
         );
