@@ -75,6 +75,19 @@ describe('a validator that its host has started at boot', () => {
     expect(await reported()).toBeUndefined();
   });
 
+  it.each([
+    ['has not run since the power loss', 1_000, false],
+    ['has run and crashed since', 60_000, true],
+  ])('stays down, and is reported only if it may have signed: a container that %s', async (_, laterMs, isReported) => {
+    const startedAtMs = Date.now() - 3_600_000;
+    const shows = { crashed: true, autostart: 'none', endedRunBeganAtMs: startedAtMs + laterMs };
+    const { service, hear, startAgent } = await booted({ intent: { startedAtMs }, shows });
+    hear(banBy(true));
+    await startAgent();
+    const { state, stoppedAtBootMs } = await service.stored();
+    expect([state, stoppedAtBootMs !== undefined]).toEqual(['duplicate_key', isReported]);
+  });
+
   it('is stopped although the ban ends when the control plane sees it with the key', async () => {
     const { host, hear, startAgent } = await booted();
     hear(banBy(false));

@@ -55,7 +55,7 @@ export async function checkBootStart(
   if (verdict === 'stop') {
     await intent.write({
       ...withState(await service.stored(), 'duplicate_key', now(), holder),
-      stoppedAtBootMs: hasOutlivedStop ? stored.stoppedAtBootMs : now(),
+      stoppedAtBootMs: hasOutlivedStop || diedWithHost(status, stored.startedAtMs) ? stored.stoppedAtBootMs : now(),
     });
     await keepDown(service).catch((cause: unknown) => {
       throw new StopFailed(cause);
@@ -70,4 +70,12 @@ function isStartedByHost(status: RuntimeStatus): boolean {
   return [status, ...(status.companions ?? [])].every(
     (unit) => isMeantToRun(unit) && !unit.held && unit.autostart !== 'disabled',
   );
+}
+
+/** A runtime records a start a moment after its process began, and no host reboots as quickly. */
+const SAME_RUN_MS = 5_000;
+
+/** Its last run is one that the agent saw before this boot, and nothing is about to start another. So it has signed nothing since. */
+function diedWithHost({ autostart, endedRunBeganAtMs: began }: RuntimeStatus, seenStartMs = 0): boolean {
+  return autostart === 'none' && began !== undefined && Math.abs(began - seenStartMs) < SAME_RUN_MS;
 }

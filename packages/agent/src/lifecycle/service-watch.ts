@@ -142,7 +142,7 @@ export class ServiceWatch {
     const verdict = await checkBootStart(service, known);
     if (verdict === 'stop') {
       const fields = { component: service.parts.binaryName, holder: (await service.stored()).detail };
-      this.#log.warn(fields, 'stopped a node that started at boot, because another node has loaded its validator key');
+      this.#log.warn(fields, 'keeping a node down after the boot, because another node has loaded its validator key');
     }
     if (verdict !== 'wait') watched.isSettled = true;
   }

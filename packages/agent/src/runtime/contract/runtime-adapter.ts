@@ -222,6 +222,8 @@ export interface RuntimeStatus {
    * The node exited on its own, even if its wrapper lives on, and has not been stopped or started since.
    */
   readonly crashed?: boolean;
+  /** When the run began that has crashed, in epoch milliseconds. Only from a runtime that remembers a crash across a boot. */
+  readonly endedRunBeganAtMs?: number;
   /** It has ended without counting as a crash, and no request to stop it was seen. */
   readonly exited?: boolean;
   /** Its last exit, if the service's definition forbids a restart after it. */

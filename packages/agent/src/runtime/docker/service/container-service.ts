@@ -66,6 +66,7 @@ export class ContainerService {
       wantedRunning: state === 'running' || state === 'waiting_restart' || crashed,
       crashed,
       exited,
+      ...(hasEnded && crashed && { endedRunBeganAtMs: Date.parse(view.State.StartedAt) }),
       ...(hasOwnPolicy && { autostart: isNo(policyOf(view)) ? 'none' : 'enabled' }),
       otherInstances: await this.#parts.instances.duplicates(view),
       ...(healthCheck !== undefined && { healthCheck }),
