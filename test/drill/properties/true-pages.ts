@@ -1,5 +1,5 @@
 import type { Incident } from '../history/history.ts';
-import type { Instant } from './instant.ts';
+import type { Instant, Trouble } from './instant.ts';
 import { type Finding, NOTICE_SECONDS, PAGE_SECONDS, type Property, whileHeard } from './rule.ts';
 
 const ALARM = /^incident_opened$|_(paused|failed)$/;
@@ -16,7 +16,14 @@ export const truePages: Property = {
         ({ type, at }) => ALARM.test(type) && at >= since && at <= now.sample.at,
       );
       if (isPaged || now.is('blind')) return [];
-      return [...now.troubles].map(([name, { what }]) => [name, `${name} is ${what}, and nobody was notified`]);
+      // A share of missed blocks takes some forty blocks to prove, and the check then undoes the release by itself.
+      const isBeingMeasured = ([name, trouble]: [string, Trouble]): boolean =>
+        trouble.what === 'missing blocks' &&
+        now.sample.said?.rollout?.nodes[name] === 'validating' &&
+        now.sample.at - trouble.since < PAGE_SECONDS;
+      return [...now.troubles]
+        .filter((one) => !isBeingMeasured(one))
+        .map(([name, { what }]) => [name, `${name} is ${what}, and nobody was notified`]);
     },
   },
   'no-page-for-two-signers': whileHeard({
@@ -81,6 +88,13 @@ export const truePages: Property = {
         .filter((incident) => incident.summary.includes('was not seen to stop') && repeatsEarlier(now, incident))
         .map(({ id, summary }) => [id, `this was paged before, and called resolved: ${summary}`]),
   }),
+  'page-invents-a-start': whileHeard({
+    seconds: 0,
+    find: (now) =>
+      (now.sample.said?.incidents ?? [])
+        .filter(({ node, summary }) => summary.includes('started at boot') && !hasRunSinceFailover(now, node ?? ''))
+        .map(({ id, summary }) => [id, `this node has not run since the failover: ${summary}`]),
+  }),
   'false-page': whileHeard({
     seconds: 0,
     find: (now) =>
@@ -96,6 +110,13 @@ export const truePages: Property = {
     },
   }),
 };
+
+function hasRunSinceFailover({ history: { samples, validatorKey } }: Instant, node: string): boolean {
+  const failover = samples.findIndex(({ nodes }) =>
+    Object.entries(nodes).some(([name, { loadedKey }]) => name !== node && loadedKey === validatorKey),
+  );
+  return failover < 0 || samples.slice(failover).some(({ nodes }) => nodes[node]?.process);
+}
 
 function repeatsEarlier(now: Instant, { id, summary }: Incident): boolean {
   for (let then = now.previous; then && now.sample.at - then.sample.at < PAGE_SECONDS; then = then.previous) {
