@@ -3,10 +3,12 @@ import { hasNodeType, type NamedNodeTypes, nodeTypesOf, SENTRY, VALIDATOR } from
 import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
+import { isCutOff } from '@hoodcloud/domain/signing/signing-status';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { DOWN_AS } from '../nodes/down-as.ts';
+import { DOWN_AS, IS_REPLACED } from '../nodes/down-as.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
+import { loadConditions } from '../nodes/node-conditions.ts';
 import { loadPolicies } from './load-policies.ts';
 import { FLYING, isDown, isUnavailable } from './unavailable-nodes.ts';
 
@@ -31,7 +33,11 @@ export async function loadBudgets(
   const { chain_profile_id: chainProfileId } = rollout;
   // A fork halts every sentry anyway.
   const isFork = (rollout.activation ?? 'rollout') !== 'rollout' && rollout.direction === 'upgrade';
-  const builtIn = !isFork && hasNodeType(nodeTypesOf(rollout), SENTRY) ? [sentryBudget(chainProfileId)] : [];
+  const guardsSentries =
+    !isFork &&
+    hasNodeType(nodeTypesOf(rollout), SENTRY) &&
+    !(rollout.direction === 'rollback' && (await areValidatorsCutOff(db, chainProfileId, now)));
+  const builtIn = guardsSentries ? [sentryBudget(chainProfileId)] : [];
   const budgets = [...(await loadPolicies(db, 'disruption_budget')), ...builtIn];
   const facts: BudgetFacts[] = [];
   for (const { name, spec } of budgets) {
@@ -52,6 +58,16 @@ export function sentryBudget(chain: string): { name: string; spec: DisruptionBud
     name: 'half-of-the-sentries',
     spec: { scope: { chains: [chain], node_types: [SENTRY] }, max_unavailable: '50%' },
   };
+}
+
+/** The sentries that still run then serve no validator, and to spare them would only delay their rollback. */
+async function areValidatorsCutOff(db: Db, chain: string, now: Date): Promise<boolean> {
+  const which = sql`n.chain_profile_id = ${chain} and n.removed_at is null and ${SIGNS} and not ${IS_REPLACED}`;
+  const validators = [...(await loadConditions(db, now, which)).values()];
+  return (
+    validators.length > 0 &&
+    validators.every(({ signing, conditions }) => isCutOff(signing) && conditions.Signing?.status === 'false')
+  );
 }
 
 interface GroupRow {
