@@ -105,3 +105,31 @@ it('restarts a validator without peers after the rollback of a sentry that had p
   });
   expect(sent).toHaveLength(1);
 });
+
+it('restarts a validator that was cut off minutes before the rollback, and long after the upgrade', async () => {
+  const sent = await restartsAfter(async ({ sentry, validator, check, row, db }) => {
+    await validator.report({ ...signs('SS'), metrics: metricsOf({ peers: 0 }) });
+    await validator.set({
+      application_health: 'degraded',
+      sync_status: 'stalled',
+      height: 1,
+      height_grew_at: ago(300),
+    });
+    await check({ status: 'passed', reasons: '[{"code": "health_passed"}]' });
+    await row({ status: 'rolled_back' });
+    const [{ id: _, ...ofRollback }] = await db
+      .selectFrom('health_validations')
+      .selectAll()
+      .where('node_id', '=', sentry.nodeId)
+      .execute();
+    const ofUpgrade = {
+      ...ofRollback,
+      attempt_id: randomUUID(),
+      reasons: '[]',
+      since: ago(1_200),
+      ended_at: ago(1_100),
+    };
+    await db.insertInto('health_validations').values(ofUpgrade).execute();
+  });
+  expect(sent).toHaveLength(1);
+});

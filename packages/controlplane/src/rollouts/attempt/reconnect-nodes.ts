@@ -84,6 +84,7 @@ async function requestRestart(
 async function loadCandidates(db: Db): Promise<Candidate[]> {
   const ago = (ms: number): RawBuilder<Date> => sql`now() - make_interval(secs => ${ms / 1000})`;
   const recently = ago(RECONNECT_WITHIN_MS);
+  const upgradedAt = sql`(select min(since) from health_validations where rollout_node_id = rn.id)`;
   const { rows } = await sql<Candidate>`
     select n.id as "nodeId", v.node_id as "sentryId", v.rollout_id as "rolloutId", rn.ended_at as "restoredAt",
            n.chain_profile_id, c.binary_name,
@@ -96,7 +97,7 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
      where v.ended_at > ${recently} and n.height_grew_at < now() - interval '10 seconds'
        and ('validator_cut_off' in (v.reasons -> 0 ->> 'code', v.watch_reason ->> 'code') or ${HAS_NO_PEERS})
        and (rn.status = 'rolled_back' or rn.status = 'failed' and rn.upgrade_phase = 'ROLLED_BACK')
-       and n.height_grew_at between greatest(${recently}, v.since - interval '2 minutes') and rn.ended_at
+       and n.height_grew_at between greatest(${recently}, ${upgradedAt} - interval '2 minutes') and rn.ended_at
        and c.main_pid > 0 and not ${IS_AT_HALT_HEIGHT} and not ${IS_IN_HALT_RESTART}
        and n.state <> 'maintenance' and n.quarantined_at is null and n.removed_at is null
        and not exists (select from agent_sessions s where s.node_id = n.id and s.connected_at > ${ago(RETURNED_MS)})
