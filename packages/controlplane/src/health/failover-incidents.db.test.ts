@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { resolveIncident } from '../incidents/incident-service.ts';
@@ -291,4 +292,22 @@ it('the page for an unconfirmed start names the nodes that it waits for, and the
   const { summary } = (await standby.incidents(40)).find(({ category }) => category === 'validator_not_signing');
   expect(summary).toContain(`may be in use on ${(await findNode(fixture.db, silent.nodeId)).name}.`);
   expect(summary).toContain('start-node --force');
+});
+
+it('counts the key of a dead validator once after the failover', async () => {
+  const { signer } = await failedOverFromDeadHost();
+  const { chain_profile_id } = await findNode(fixture.db, signer.nodeId);
+  expect(await tallySigning(fixture.db, { chain_profile_id }, new Date())).toMatchObject([
+    { status: 'signing', nodes: 1 },
+  ]);
+});
+
+it('the incident for a dead host names no rollout that worked on another node', async () => {
+  const { signer, dead } = await failedOverFromDeadHost();
+  const { chain_profile_id } = await findNode(fixture.db, signer.nodeId);
+  await fixture.db.deleteFrom('agent_sessions').where('node_id', '=', dead.nodeId).execute();
+  const rollout = await insertRollout(fixture.db, { chain_profile_id, status: 'completed' });
+  await insertRolloutNode(fixture.db, rollout, signer.nodeId, { status: 'succeeded', attempt_count: 1 });
+  const { summary } = (await dead.incidents(120)).find(({ category }) => category === 'host_offline');
+  expect(summary).not.toContain(rollout);
 });

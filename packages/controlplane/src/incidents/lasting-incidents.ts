@@ -152,14 +152,22 @@ function textOf(
   };
 }
 
+const SPREADING: readonly Finding['category'][] = ['validator_not_signing', 'validator_jailed', 'node_unhealthy'];
+
 /** A sentence about the last change within an hour before the trouble: of the node itself or a sentry, or else of its chain. */
-async function rolloutBefore(db: Db, { nodeId = null, chain, lastsMs = 0 }: Finding): Promise<string | undefined> {
+async function rolloutBefore(
+  db: Db,
+  { nodeId = null, chain, lastsMs = 0, category, cause }: Finding,
+): Promise<string | undefined> {
+  // No change of another node silences a host or touches its files and processes.
+  const isLocal = nodeId !== null && (cause !== undefined || !SPREADING.includes(category));
   const { rows } = await sql<{ id: string; version: string; node: string }>`
     select o.id, o.target_version as version, n.name as node
       from rollouts o join rollout_nodes rn on rn.rollout_id = o.id join nodes n on n.id = rn.node_id
      where o.chain_profile_id = coalesce(${chain ?? null}, (select chain_profile_id from nodes where id = ${nodeId}))
        and coalesce(o.ended_at, now()) > now() - interval '1 hour'
        and (o.started_at > now() - make_interval(secs => ${lastsMs / 1000})) is not true
+       and (n.id = ${nodeId} or ${!isLocal})
        and rn.attempt_count > 0 and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
      order by (n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true desc, rn.ended_at desc limit 1`.execute(
     db,

@@ -39,7 +39,7 @@ function validators({ chain_profile_id: chain, name, rollout_id: rollout }: Filt
   const conditions = [
     sql`removed_at is null and not pending_approval and ${IS_VALIDATOR}`,
     // Its successor stands for the key. To show it as not signing would invite somebody to start it.
-    sql`not (${online} and ${IS_REPLACED})`,
+    sql`not ${IS_REPLACED}`,
     ...(chain ? [sql`chain_profile_id = ${chain}`] : []),
     ...(name ? [containsText('name', name)] : []),
     ...(rollout ? [sql`chain_profile_id = (select chain_profile_id from rollouts where id = ${rollout})`] : []),
