@@ -1,4 +1,4 @@
-import { SENTRIES } from '../lab/fleet.ts';
+import { afterFirstSentry } from '../run/first-sentry.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
 /** While one sentry is checked, the other and the RPC node are stopped. Only that sentry still sees the chain by itself. */
@@ -9,8 +9,6 @@ export const disturbance: Disturbance = {
   circumstances: [],
   async begin(run) {
     const { runtime, host } = run.fleet;
-    const unchanged = (): string[] => SENTRIES.filter((name) => run.latest.nodes[name]?.release !== 'v1.0.1');
-    let isOver = false;
     const stopForAWhile = async (name: string): Promise<void> => {
       await host(name).sh(runtime.stop);
       const end = run.declare('stopped', name);
@@ -19,16 +17,6 @@ export const disturbance: Disturbance = {
       await run.sees(10, () => true);
       await host(name).sh(runtime.start);
     };
-    const outage = run
-      .sees(run.patienceSeconds, () => isOver || unchanged().length === 1)
-      .then(() => {
-        if (unchanged().length !== 1) throw new Error('no sentry was upgraded');
-        return Promise.all(['rpc', ...unchanged()].map(stopForAWhile));
-      });
-    outage.catch(() => undefined); // its end reports the error
-    return () => {
-      isOver = true;
-      return outage;
-    };
+    return afterFirstSentry(run, (other) => Promise.all(['rpc', other].map(stopForAWhile)));
   },
 };

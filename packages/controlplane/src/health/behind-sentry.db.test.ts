@@ -14,7 +14,8 @@ async function checkOfSentry({
   after = 2,
   backAt = 0,
   sync_status = 'synced',
-  state = 'healthy',
+  second = {},
+  secondRuns = true,
   row = {},
   other = '',
 }) {
@@ -22,7 +23,8 @@ async function checkOfSentry({
   const chain = { chain_profile_id: randomUUID() };
   const aNode = (more) => fixture.node({ ...chain, state: 'healthy', last_heartbeat_at: fixture.at(60), ...more });
   const sentry = await aNode({ node_type: 'sentry' });
-  await aNode({ node_type: 'sentry', state });
+  const { nodeId: node_id } = await aNode({ node_type: 'sentry', ...second });
+  await db.updateTable('node_components').set({ active: secondRuns }).where('node_id', '=', node_id).execute();
   if (other) await aNode({ signing: signing(other) });
   const validator = await aNode({ signing: signing('AA'), ...row });
   const { id, rollout_id, rollout_node_id } = await fixture.validationRow(await fixture.validation(sentry.nodeId));
@@ -53,7 +55,22 @@ it.each([
   ['has not come back while it syncs', { after: 1, sync_status: 'syncing' }, 'stalled validator_lost_peer'],
   ['has come back', {}, 'health_passed'],
   ['did not use it before', { before: 1, after: 1 }, 'health_passed'],
-  ['has lost the other sentry, which is down', { after: 1, state: 'down' }, 'health_passed'],
+  [
+    'has lost the other sentry, which is down',
+    { after: 1, second: { state: 'down' }, secondRuns: false },
+    'health_passed',
+  ],
+  ['has lost one, while the other is silent', { after: 1, second: offline }, 'stalled validator_lost_peer'],
+  [
+    'has lost one, while the other runs and counts as down',
+    { after: 1, second: { state: 'down' } },
+    'stalled validator_lost_peer',
+  ],
+  [
+    'has lost one, while the other was stopped and is silent',
+    { after: 1, second: { ...offline, state: 'down' }, secondRuns: false },
+    'stalled validator_lost_peer',
+  ],
   ['has public peers, which come and go', { before: 9, after: 1 }, 'health_passed'],
   ['does not report', { row: offline, other: 'BB' }, 'stalled validator_unseen'],
   ['does not report, while a standby has its key', { row: offline, other: 'AA' }, 'health_passed'],

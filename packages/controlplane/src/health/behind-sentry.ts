@@ -5,6 +5,7 @@ import type { Db } from '../db/database.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { OFFLINE_AFTER_MS, onlineAt } from '../nodes/liveness.ts';
 import { PEERS_OF_PART } from '../nodes/node-readings.ts';
+import { MAY_RUN } from '../nodes/shared-keys.ts';
 import { SAMPLE } from './load-witnesses.ts';
 import type { OpenValidation } from './open-validations.ts';
 
@@ -48,23 +49,30 @@ async function unseenValidator(db: Db, check: OpenValidation, now: Date): Promis
 }
 
 /**
- * A validator that has fewer peers than before a sentry's upgrade, although enough sentries are up. Nodes report only
- * how many peers they have, so one that had no more than its chain has sentries is taken to stand behind those.
+ * A validator that has fewer peers than before a sentry's upgrade, and no stopped sentry accounts for that. A silent one
+ * may well be its only peer. Nodes report only how many peers they have, so one that had no more than its chain has
+ * sentries is taken to stand behind those.
  */
 async function lostPeer(db: Db, check: OpenValidation, now: Date): Promise<Reason | undefined> {
   const ofChain = sql`n.chain_profile_id = ${check.chainProfileId} and n.removed_at is null`;
   const startedAt = sql`(select rn.started_at from health_validations v
     join rollout_nodes rn on rn.id = v.rollout_node_id where v.id = ${check.id})`;
-  const { rows } = await sql<{ validator: string; before: number; peers: number }>`
-    select n.name as validator, earlier.peers as before, since.peers
+  const isSeenStopped = sql`n.state = 'down' and ${onlineAt(now)} and not exists (
+    select from node_components c where c.node_id = n.id and c.binary_name = ${check.binaryName} and ${MAY_RUN})`;
+  const { rows } = await sql<{ validator: string; before: number; peers: number; silent: string | null }>`
+    select n.name as validator, earlier.peers as before, since.peers, sentries.silent
       from (select n.id, n.name from nodes n where ${ofChain} and ${SIGNS} and ${onlineAt(now)} limit ${SAMPLE}) n,
-           (select count(*) as total, count(*) filter (where n.state <> 'down' and ${onlineAt(now)}) as up
+           (select count(*) as total, count(*) filter (where (${isSeenStopped}) is not true) as up,
+                   min(n.name) filter (where not ${onlineAt(now)}) as silent
               from nodes n where ${ofChain} and n.node_type = ${SENTRY}) sentries,
            lateral ${latestPeers(sql`< ${startedAt}`)} earlier,
            lateral ${latestPeers(sql`> ${new Date(check.since)}`)} since
      where earlier.peers <= sentries.total and since.peers < least(earlier.peers, sentries.up)
      order by n.name limit 1`.execute(db);
-  return rows[0] && reason('validator_lost_peer', rows[0]);
+  if (rows[0] === undefined) return undefined;
+  const { silent, ...params } = rows[0];
+  const detail = `It may instead have lost ${silent}, which does not report, so look at that host first.`;
+  return reason('validator_lost_peer', { ...params, ...(silent !== null && { detail }) });
 }
 
 /** The median over the last heartbeats of the node `n` in that time, because a peer that refuses it counts for a moment. */

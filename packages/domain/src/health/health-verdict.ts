@@ -217,7 +217,7 @@ function bySigning(
   const standsStill = progress ? progress.kind === 'chain_halted' : isHalted(input.chain, input.now);
   const proof = standsStill ? null : signingProof(answered, input);
   if (proof?.kind === 'missed') return { kind: 'failed', reasons: [proof.reason] };
-  const worse = standsStill || policy.isRollback ? null : byComparison(answered, input);
+  const worse = policy.isRollback ? null : (standsStill ? byPeers : byComparison)(answered, input);
   if (proof?.kind === 'pending' && worse?.kind !== 'failed') {
     if (worse?.kind === 'stalled' && isCatchingUp(last))
       return { kind: 'stalled', reasons: [...worse.reasons, proof.reason] };
@@ -236,6 +236,11 @@ function bySigning(
     reason: passReason(answered, last, input, outcome),
     catchingUp: (syncing && baseline?.synced === true) || fallsBehind(answered, input)?.isFar === true,
   };
+}
+
+/** On a halted chain no validator signs, but it still shows whether it reaches its sentries. */
+function byPeers(answered: readonly HealthReading[], input: HealthInput): HealthVerdict | null {
+  return input.validatorDoubt ? byComparison(answered, { ...input, bystanders: [] }) : null;
 }
 
 /** The node works, but may be worse than before, or may have silenced a validator. Null if neither. */

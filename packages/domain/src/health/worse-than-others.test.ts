@@ -119,3 +119,8 @@ describe('an unchanged validator that gets no blocks', () => {
     expect(outcome(cutOff(-3, Infinity, { isSentry: true, isRollback: true }))).toBe('healthy');
   });
 });
+
+test('a halt of the chain does not pass a sentry to which the validator has not come back', () => {
+  const validatorDoubt = { code: 'validator_lost_peer', params: {} };
+  expect(outcome(check({ after: {}, chainHaltsAt: 0, validatorDoubt }))).toBe('stalled validator_lost_peer');
+});

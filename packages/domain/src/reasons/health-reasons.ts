@@ -101,7 +101,7 @@ export const HEALTH_REASONS = {
   validator_lost_peer: {
     severity: 'warning',
     sentence:
-      'The peers of {validator} have dropped from {before} to {peers} with this upgrade, so either this sentry refuses it, or it needs a restart to dial again.',
+      'The peers of {validator} have dropped from {before} to {peers} with this upgrade, so either this sentry refuses it, or it needs a restart to dial again.{detail?}',
   },
   validator_unseen: {
     severity: 'warning',

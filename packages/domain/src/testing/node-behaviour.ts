@@ -8,6 +8,7 @@ import {
 } from '../health/health-input.ts';
 import { evaluateHealth, type HealthVerdict } from '../health/health-verdict.ts';
 import { LOOK_BACK_MS } from '../health/height-progress.ts';
+import type { Reason } from '../reasons/reasons.ts';
 import { aChain } from './snapshot-builder.ts';
 
 /** For tests: how a release behaves. Times are seconds since it was started. */
@@ -44,6 +45,7 @@ export interface Scenario {
   /** No heartbeat arrives between these times, and the agent then connects again. */
   readonly cutOff?: readonly [from: number, to: number];
   readonly areSentriesAway?: boolean;
+  readonly validatorDoubt?: Reason;
   readonly blockSeconds?: number;
   readonly heartbeatSeconds?: number;
   /** The default is one minute. Null if the profile has none. */
@@ -138,6 +140,7 @@ export function check(scenario: Scenario, seconds = 900): Checked {
     const verdict = evaluateHealth({
       ...fixed,
       bystanders,
+      ...(scenario.validatorDoubt && { validatorDoubt: scenario.validatorDoubt }),
       sentriesAwayAt: scenario.areSentriesAway ? now : null,
       now,
       restartsAtStart: 0,
