@@ -80,6 +80,15 @@ const PLANTED = [
   ['wrong-version', shownAs({ version: 'v1.0.0' })],
   ['passed-a-bad-release', (sample) => rpc({ process: `${Math.floor(sample.at / 40)}` })(sample), BAD],
   [
+    'passed-a-refusing-sentry',
+    (sample) => {
+      sample.nodes['sentry-1'] = sample.nodes.rpc;
+      rollout({ nodes: { 'sentry-1': 'succeeded' } })(sample);
+    },
+    { ...BAD, scenario: 'systemd,patch,refuses-peers' },
+    FORK,
+  ],
+  [
     'never-blamed',
     (sample) =>
       [rpc({ process: `${Math.floor(sample.at / 40)}` }), rollout({ nodes: { rpc: 'in doubt' } })].map((change) =>

@@ -37,6 +37,16 @@ export const trueWords: Property = {
   }),
   'passed-a-bad-release': aboutNodes(badlyOffAs('succeeded')),
 
+  // Such a sentry follows the chain, and the validator signs through the other one until that is upgraded too.
+  'passed-a-refusing-sentry': aboutNodes((now, name, { release }) => {
+    const { scenario, fork } = now.history;
+    const { rollout } = now.sample.said ?? {};
+    const refuses =
+      scenario.includes(',refuses-peers') && name.startsWith('sentry') && now.qualityOf(release) === 'bad';
+    const isPassed = rollout?.version === release && rollout.nodes[name] === 'succeeded';
+    return refuses && isPassed && !fork && 'refuses the validator, and is shown as succeeded';
+  }),
+
   // A watch may take its time to tell a regression from a passing problem, as long as it shows that problem.
   'never-blamed': whileHeard(forEachNode(PAGE_SECONDS, badlyOffAs('in doubt'))),
 
