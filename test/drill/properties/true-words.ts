@@ -75,12 +75,15 @@ export const trueWords: Property = {
         .map(({ text }) => ['chain', `"${text}" says that the chain has halted, and it never has`]),
   },
   'paged-as-halted': whileHeard({
-    seconds: 30,
+    seconds: 0,
     find: (now) => {
-      const { said, nodes, height } = now.sample;
-      const isSeen = Object.values(nodes).some((node) => (node.height ?? 0) >= height - 1);
+      const { said, at } = now.sample;
+      const isSeen = (): boolean =>
+        now.history.samples
+          .filter((one) => one.at <= at && one.at >= at - 30)
+          .every(({ nodes, height }) => Object.values(nodes).some((node) => (node.height ?? 0) >= height - 1));
       const page = said?.incidents.find(({ category }) => category === 'chain_halted');
-      return page && isSeen && !hasEverHalted(now) ? [['chain', `one of our nodes follows it: ${page.summary}`]] : [];
+      return page && isSeen() && !hasEverHalted(now) ? [['chain', `one of our nodes follows it: ${page.summary}`]] : [];
     },
   }),
   'wrong-metrics': whileHeard({

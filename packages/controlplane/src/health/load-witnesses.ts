@@ -2,6 +2,7 @@ import { medianOf } from '@hoodcloud/domain/health/agreement';
 import type { Bystander, PeerHeights } from '@hoodcloud/domain/health/health-input';
 import { LOOK_BACK_MS } from '@hoodcloud/domain/health/height-progress';
 import { agreedHeight, type HeightWitness, type WitnessClock } from '@hoodcloud/domain/health/height-witnesses';
+import { SENTRY } from '@hoodcloud/domain/node/node-types';
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -39,17 +40,21 @@ export async function loadWitnesses(
   const witnesses = new Map(chains.map((chain) => [chain, new Map<string, HeightWitness>()]));
   if (chains.length === 0) return witnesses;
   const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
+  const isPresent = sql`(${onlineAt(now)} or ${recovering} and n.state not in ('down', 'failed', 'terminated'))`;
+  const isAlone = sql`(n.application_health in ('critical', 'unknown') or ${HAS_NO_PEERS})`;
+  // A node lists a dead sentry as its peer for a minute or more. Only stuck nodes ask, which spares a scan of the fleet.
+  const hasLostSentries = sql`n.height_grew_at < ${now}::timestamptz - interval '20 seconds' and (
+    select bool_and(not ${isPresent} or ${isAlone} is true) from nodes n
+     where n.chain_profile_id = c.chain and n.node_type = ${SENTRY} and n.height is not null and n.removed_at is null)`;
   const { rows } = await sql<Row>`
     select c.chain, w.* from unnest(${[...chains]}::text[]) as c(chain), lateral (
       select n.id, n.height, extract(epoch from n.height_grew_at)::float8 * 1000 as "grewAt",
              n.sync_status = 'syncing' as "isSyncing", n.state = 'maintenance' as "inMaintenance",
-             n.application_health in ('critical', 'unknown') or ${HAS_NO_PEERS} as "isCutOff",
+             (${isAlone} or ${hasLostSentries}) is true as "isCutOff",
              n.reference_height as "referenceHeight",
              extract(epoch from n.reference_grew_at)::float8 * 1000 as "referenceGrewAt"
         from nodes n
-       where n.chain_profile_id = c.chain and n.height is not null and n.removed_at is null and ${only}
-         and (${onlineAt(now)}
-              or (${recovering} and n.state not in ('down', 'failed', 'terminated')))
+       where n.chain_profile_id = c.chain and n.height is not null and n.removed_at is null and ${only} and ${isPresent}
        order by n.id limit ${SAMPLE}) w`.execute(db);
   for (const { chain, id, referenceHeight: height, referenceGrewAt: grewAt, ...own } of rows) {
     witnesses.get(chain)?.set(id, { ...own, reference: height === null ? null : { height, grewAt } });

@@ -302,3 +302,22 @@ it('a standby that is cut off together with its validator pages only if it stays
   await signer.report({ ...validator('AA', 'SSSS'), ...at(100) });
   expect(await paged()).toMatchObject([{ node_id: standby.nodeId }]);
 });
+
+it.each([
+  ['is silent', { last_heartbeat_at: new Date(0) }, 40],
+  ['is down', { application_health: 'critical' }, 40],
+  ['works and stands still too', {}, 5],
+])(
+  'the height with two stuck nodes that still list a peer and one that goes on, if the sentry %s',
+  async (_, row, height) => {
+    const [sentry, ...behind] = [await aNode(), await aNode(), await aNode()];
+    await aNode(at(40));
+    const now = Date.now();
+    for (const node of [sentry, ...behind]) await node.set({ height_grew_at: new Date(now - 40_000) });
+    await sentry.set({ node_type: 'sentry', ...row });
+    const checked = { rolloutId: randomUUID(), chainProfileId: chain, blockIntervalMs: 1_000 };
+    expect(await loadPeerHeights(fixture.db, checked, { now, maxBlockIntervalMs: 60_000 })).toMatchObject({
+      bestHeight: height,
+    });
+  },
+);
