@@ -147,7 +147,9 @@ async function live(db: Database, api: ApiFixture, chain: string, settled: () =>
   await beat(checksumOf('a'));
   await settled();
   await beat(checksumOf('a'), 'jailed');
-  expect(await query(`select from incidents where status <> 'resolved'`)).toHaveLength(NODES);
+  // The chains of earlier cases get no more blocks, so in time they count as halted.
+  const open = await query(`select from incidents where status <> 'resolved' and category <> 'chain_halted'`);
+  expect(open).toHaveLength(NODES);
   for (const path of ['/incidents', '/overview', '/nodes']) await call('GET', path);
   await beat(checksumOf('a'));
 
