@@ -36,3 +36,13 @@ it('counts the nodes that a rollback has restored', () => {
     '1 of 4 rolled back, 2 still on v2',
   );
 });
+
+it('does not say "completed" while a request to an ended rollout waits, and says what for', () => {
+  const why = [reasonView('agent_offline', { node: 'sentry-2', since: 'ever' })];
+  const lineWith = (status) => {
+    const conditions = [{ type: 'Succeeded', status, reason: null, since: null }];
+    return renderProgressLine(rolloutView({ status: 'completed', why, conditions }), []);
+  };
+  expect(lineWith('unknown')).toMatch(/^waiting: .*sentry-2/);
+  expect(lineWith('true')).toBe('completed: 1 of 4 succeeded');
+});

@@ -5,6 +5,7 @@ import { besideFork, nodeMessagesOf, progressOf } from '@hoodcloud/contracts/htt
 import { isInFlight } from '@hoodcloud/domain/state/node-upgrade-status';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import { bestHeight } from '../screen/screen-lines.ts';
+import { conditionOf } from './read-conditions.ts';
 
 /** A rollout's progress in one line, for logs and pipes. */
 export function renderProgressLine(rollout: RolloutDetail, nodes: readonly RolloutNodeView[]): string {
@@ -17,14 +18,17 @@ export function renderProgressLine(rollout: RolloutDetail, nodes: readonly Rollo
       const note = detail ? ` (${detail})` : '';
       return `${node_name} ${phaseText(upgrade_phase ?? status)}${note}`;
     });
+  const hasEnded = conditionOf('Succeeded', rollout).status !== 'unknown';
+  // A rollout keeps its final status until a rollback or a retry can start.
+  const status = isEndedRollout(rollout.status) && !hasEnded ? 'waiting' : rollout.status;
   // What an operator asked for is printed as an event.
-  const waiting = isEndedRollout(rollout.status)
+  const waiting = hasEnded
     ? []
     : besideFork(rollout.why, rollout.fork).flatMap(({ code, sentence }) =>
         code.endsWith('_by_operator') ? [] : sentence,
       );
   const parts = [
-    `${rollout.status}: ${progressOf(rollout)}`,
+    `${status}: ${progressOf(rollout)}`,
     ...(moving.length > 0 ? [moving.slice(0, 5).join(', ')] : []),
     ...(height === null ? [] : [`node height ${height}`]),
     ...waiting,
