@@ -148,7 +148,8 @@ async function live(db: Database, api: ApiFixture, chain: string, settled: () =>
   await settled();
   await beat(checksumOf('a'), 'jailed');
   // The chains of earlier cases get no more blocks, so in time they count as halted.
-  const open = await query(`select from incidents where status <> 'resolved' and category <> 'chain_halted'`);
+  const open = await query(`select from incidents where status <> 'resolved'
+    and (category <> 'chain_halted' or dedupe_key = 'chain_halted:${chain}')`);
   expect(open).toHaveLength(NODES);
   for (const path of ['/incidents', '/overview', '/nodes']) await call('GET', path);
   await beat(checksumOf('a'));

@@ -1,8 +1,7 @@
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { alertOf } from '@hoodcloud/domain/node-health/node-alerts';
-import { problemOf } from '@hoodcloud/domain/node-health/node-conditions';
+import { missesForLackOfBlocks, problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { messageOf } from '@hoodcloud/domain/reasons/reasons';
-import { isCutOff } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
 import { groupBy } from '../db/batched.ts';
 import type { Db } from '../db/database.ts';
@@ -38,9 +37,7 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
         haltedChains: new Set(halts.flatMap(({ chain, isExcused }) => (isExcused ? [] : (chain ?? [])))),
         offlineHosts: groupBy(silent, (node) => hostOf(node).id),
       };
-      const cutOff = members.filter(
-        (one) => isCutOff(one.signing) && one.conditions.Signing?.status === 'false' && !one.isReplaced,
-      );
+      const cutOff = members.filter((one) => missesForLackOfBlocks(one) && !one.isReplaced);
       const findings = [
         ...halts,
         ...(await validatorFindings(db, incidents, suspects, around)),

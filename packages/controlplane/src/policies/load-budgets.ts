@@ -1,9 +1,9 @@
 import type { DisruptionBudget } from '@hoodcloud/contracts/policies/policy-specs';
 import { hasNodeType, type NamedNodeTypes, nodeTypesOf, SENTRY, VALIDATOR } from '@hoodcloud/domain/node/node-types';
+import { missesForLackOfBlocks } from '@hoodcloud/domain/node-health/node-conditions';
 import { type BudgetFacts, type BudgetGroup, budgetGroupOf } from '@hoodcloud/domain/policy/disruption-budget-facts';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
 import { NO_MEMBER_STATES } from '@hoodcloud/domain/rollout/snapshot/availability';
-import { isCutOff } from '@hoodcloud/domain/signing/signing-status';
 import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { DOWN_AS, IS_REPLACED } from '../nodes/down-as.ts';
@@ -64,10 +64,7 @@ export function sentryBudget(chain: string): { name: string; spec: DisruptionBud
 async function areValidatorsCutOff(db: Db, chain: string, now: Date): Promise<boolean> {
   const which = sql`n.chain_profile_id = ${chain} and n.removed_at is null and ${SIGNS} and not ${IS_REPLACED}`;
   const validators = [...(await loadConditions(db, now, which)).values()];
-  return (
-    validators.length > 0 &&
-    validators.every(({ signing, conditions }) => isCutOff(signing) && conditions.Signing?.status === 'false')
-  );
+  return validators.length > 0 && validators.every(missesForLackOfBlocks);
 }
 
 interface GroupRow {

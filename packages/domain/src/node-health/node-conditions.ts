@@ -4,6 +4,7 @@ import { OFFLINE_AFTER_MS } from '../node/silence.ts';
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { missedOf, missesOften } from '../signing/miss-rate.ts';
 import type { Signing } from '../signing/signing.ts';
+import { isCutOff } from '../signing/signing-status.ts';
 import type { ApplicationHealth, SyncStatus } from '../state/node-state.ts';
 import { isoTime } from '../time/iso-time.ts';
 
@@ -118,4 +119,9 @@ export function problemOf(conditions: NodeConditions): Reason | null {
 /** Whether it is behind its chain without being stuck. */
 export function isSyncing(conditions: NodeConditions | undefined): boolean {
   return conditions?.Synced.status === 'false' && conditions.Synced.reason?.code !== 'sync_stalled';
+}
+
+/** Whether it is known to miss its turns just now, because no blocks reach it. */
+export function missesForLackOfBlocks(node: NodeObservation & { readonly conditions: NodeConditions }): boolean {
+  return isCutOff(node.signing) && node.conditions.Signing?.status === 'false';
 }
