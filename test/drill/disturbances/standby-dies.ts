@@ -15,6 +15,11 @@ export const disturbance: Disturbance = {
     await host('standby').sh(runtime.failAndDisable);
     return async () => {
       await host('standby').sh(`${runtime.enable}; ${runtime.start}`);
+      // Only a person can know that the release did not cause a crash.
+      for (const { id, category, node, summary } of run.latest.said?.incidents ?? []) {
+        if (category === 'upgrade_regressed' && node === 'standby' && summary.includes('has crashed'))
+          await run.type(['hoodctl', 'incident', 'resolve', id, '--reason', 'It was killed.']);
+      }
       for (const end of ends) end();
     };
   },
