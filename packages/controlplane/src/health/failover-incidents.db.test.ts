@@ -311,3 +311,14 @@ it('the incident for a dead host names no rollout that worked on another node', 
   const { summary } = (await dead.incidents(120)).find(({ category }) => category === 'host_offline');
   expect(summary).not.toContain(rollout);
 });
+
+it.each(['maintenance', 'syncing'])(
+  'a stopped validator stays replaced in the state %s of an upgrade',
+  async (state) => {
+    const { chain, old } = await failedOver();
+    await old.set({ state, maintenance_owner: state === 'maintenance' ? randomUUID() : null });
+    expect(await tallySigning(fixture.db, { chain_profile_id: chain }, new Date())).toMatchObject([
+      { status: 'signing', nodes: 1 },
+    ]);
+  },
+);

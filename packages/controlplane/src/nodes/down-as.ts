@@ -40,7 +40,7 @@ const HAS_SUCCESSOR = sql`(n.last_heartbeat_at < now() - make_interval(secs => $
 
 /** The node `n` has signed, and is down or silent while another signs in its place. */
 export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
-  and ((${DOWN_AS}) = 'standby' or ${IS_STOPPED_IN_CHECK} and ${IS_COVERED} or ${HAS_SUCCESSOR})) is true)`;
+  and ((${DOWN_AS}) = 'standby' or ${IS_STOPPED} and ${IS_COVERED} or ${HAS_SUCCESSOR})) is true)`;
 
 /** The component `c` of the node `n` has reached its halt height, where it ends by itself. */
 export const IS_AT_HALT_HEIGHT = sql<boolean>`coalesce(abs(c.halt_height - n.height) <= 1, false)`;
