@@ -89,6 +89,10 @@ export function toReading({ received_at, session_id, report, judged, lag = null 
     otherInstances: report.other_instances ?? [],
     ...(own.unmet && { unmetRules: own.unmet }),
     unprobed: own.unprobed !== undefined,
+    isProbedPartDown:
+      (own.unprobed !== undefined || report.binary_name === AGENT_BINARY_NAME) &&
+      probed.length > 0 &&
+      probed.every(({ application_health }) => application_health === 'critical'),
     network: report.network?.slice(0, 100) || null,
     signing: judged.signing ?? null,
     ownVote: report.consensus_votes?.own_vote ?? null,

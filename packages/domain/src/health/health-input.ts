@@ -56,6 +56,8 @@ export interface HealthReading {
   readonly othersUnwell?: readonly string[];
   /** The component has no probe, so its health and height are those of its node. */
   readonly unprobed?: boolean;
+  /** It is judged by the probes of its node's other components, and none of those runs. */
+  readonly isProbedPartDown?: boolean;
   /** The chain that it says it is on. */
   readonly network?: string | null;
   /** That of its node, whichever component signs. */

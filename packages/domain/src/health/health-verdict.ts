@@ -21,7 +21,7 @@ import { type HeightProgress, heightProgress, standstillMs } from './height-prog
 import { passReason } from './pass-reason.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
-import { readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
+import { besideStoppedNode, readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
 import { fallsBehind, lostGround, missesMore, type Suspicion, silencesValidator } from './worse-than-others.ts';
 
@@ -50,7 +50,7 @@ const STOPPED_MS = 60_000;
  * is undone, so symptoms fail it only where `responseTo` allows that.
  */
 export function evaluateHealth(whole: HealthInput): HealthVerdict {
-  const { input, stoppedSince } = sinceStopByHand(whole);
+  const { input, stoppedSince } = sinceStopByHand(besideStoppedNode(whole));
   if (stoppedSince !== null) {
     const reasons = [reason('stopped_in_check')];
     // It may have been started while the control plane was away.

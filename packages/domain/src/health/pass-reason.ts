@@ -15,6 +15,10 @@ export function passReason(
   { isHalted, note }: { readonly isHalted: boolean; readonly note: string | null },
 ): Reason {
   const { baseline, policy } = input;
+  if (last.isProbedPartDown) {
+    const what = `${last.othersDown?.join(', ')} does not run, so only the process of this component was checked`;
+    return reason('passed_no_worse', { what });
+  }
   if (isHalted) return reason('passed_on_halted_chain', { height: last.height ?? '?' });
   const signing = note ?? unprovenNote(last, input);
   const ofSigning = signing === null ? {} : { signing };

@@ -295,3 +295,24 @@ describe('the share of missed blocks', () => {
     expect(upgrade(after, beside(chronic)).verdict.kind).toBe('failed');
   });
 });
+
+describe('a component without a probe, whose node is down', () => {
+  const unknown = { applicationHealth: 'unknown', syncStatus: 'unknown', height: null, probeError: 'refused' };
+  const down = { ...unknown, unprobed: true, othersDown: ['gaiad'], isProbedPartDown: true };
+  const signed = validator(() => 'S');
+  const before = { readingAt: (at) => (at < -60 ? signed.readingAt(at) : down) };
+
+  test('passes by its process, and says so', () => {
+    const checked = check({ before, after: { reading: down } });
+    expect([outcome(checked), checked.at]).toEqual(['healthy passed_no_worse', 61]);
+    expect(text(checked)).toContain('gaiad does not run, so only the process of this component was checked');
+  });
+
+  test('fails if it crashes', () => {
+    expect(outcome(check({ before, after: { reading: down, crashesEvery: 10 } }))).toMatch(/^failed crash/);
+  });
+
+  test('does not pass if the node ran until the upgrade', () => {
+    expect(outcome(check({ after: { reading: down } }))).toMatch(/^stalled other_component_down/);
+  });
+});

@@ -39,3 +39,16 @@ export function sinceStopByHand(input: HealthInput): CheckSinceStop {
     stoppedSince: began?.receivedAt ?? null,
   };
 }
+
+/** A node that was down before the upgrade, such as a retired validator, can show nothing about its sidecar or its agent. */
+export function besideStoppedNode(input: HealthInput): HealthInput {
+  const { baseline, policy } = input;
+  if (!baseline?.othersDown.length) return input;
+  const last = readingsOfCheck(input).at(-1);
+  if (!last?.isProbedPartDown || !last.othersDown?.every((name) => baseline.othersDown.includes(name))) return input;
+  return {
+    ...input,
+    baseline: { ...baseline, signing: null },
+    policy: { ...policy, checksApplication: false, checksSync: false, checksReady: false, checksHeight: false },
+  };
+}

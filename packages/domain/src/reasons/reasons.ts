@@ -204,7 +204,7 @@ export const REASONS = {
     severity: 'info',
     sentence: 'The agent has finished the {operation} command; its result is being processed.',
   },
-  proof_begins: { severity: 'info', sentence: 'The new version is running; the health check is starting.' },
+  proof_begins: { severity: 'info', sentence: 'The new version is in place; the health check is starting.' },
   // pauses and final results
   failure_threshold_exceeded: {
     severity: 'warning',
