@@ -79,7 +79,14 @@ const CAUSE_LABELS: Readonly<Record<string, string>> = {
 export function stateText(
   node: Pick<
     NodeView,
-    'components' | 'conditions' | 'display_state' | 'pending_approval' | 'observe_only' | 'removed_at' | 'moved_out_at'
+    | 'components'
+    | 'conditions'
+    | 'display_state'
+    | 'online'
+    | 'pending_approval'
+    | 'observe_only'
+    | 'removed_at'
+    | 'moved_out_at'
   >,
 ): string {
   if (node.removed_at) return 'removed';
@@ -90,7 +97,9 @@ export function stateText(
   const labels = [...new Set([...cause, ...componentProblems(node).map(({ label }) => label)])];
   if (node.observe_only) labels.push('read-only');
   const state = node.display_state === 'unknown' ? 'health unknown' : node.display_state;
-  return labels.length === 0 ? state : `${state} (${labels.join(', ')})`;
+  const text = labels.length === 0 ? state : `${state} (${labels.join(', ')})`;
+  // The stored state follows a silence some seconds later, and later still after an outage of the control plane.
+  return state === 'healthy' && !node.online ? `was ${text}` : text;
 }
 
 /** `3 blocks`; null if the lag is unknown. */

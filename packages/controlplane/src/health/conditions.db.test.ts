@@ -2,6 +2,7 @@ import { conditionTexts, stateText } from '@hoodcloud/contracts/http/component-t
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isAmong, loadUnwell } from '../nodes/node-conditions.ts';
+import { findNode } from '../nodes/node-read-model.ts';
 import { HealthFixture } from '../testing/health/health-fixture.ts';
 import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
 import { conditionMetrics } from './condition-metrics.ts';
@@ -45,4 +46,12 @@ it('a lone node that applies old blocks is behind, but not one whose chain stand
   expect(conditionTexts(await node.report(old))).toEqual([expect.stringContaining('45 blocks behind')]);
   await node.set({ height_grew_at: new Date(Date.now() - 90_000) });
   expect(conditionTexts(await node.report(old))).toEqual([expect.stringContaining('No new block')]);
+});
+
+it('no screen calls a silent node healthy while its state is yet to follow', async () => {
+  const node = await reportingNode(fixture);
+  await node.report({});
+  await node.set({ last_heartbeat_at: new Date(Date.now() - 33_000) });
+  const view = await findNode(fixture.db, node.nodeId);
+  expect([view.state, stateText(view)]).toEqual(['healthy', 'was healthy']);
 });

@@ -11,9 +11,10 @@ export function NodeStateMark({
   readonly node: NodeView;
   readonly isCurrent?: boolean;
 }): ReactNode {
-  const { display_state: state, online } = node;
-  const text = stateText(node);
-  if (state === 'healthy' && !(online && isCurrent)) return <StatusMark status="unknown" text={`was ${text}`} />;
+  const { display_state: state } = node;
+  const online = node.online && isCurrent;
+  const text = stateText({ ...node, online });
+  if (state === 'healthy' && !online) return <StatusMark status="unknown" text={text} />;
   const isTroubled =
     state === 'stalled' || state === 'unknown' || (state === 'healthy' && componentProblems(node).length > 0);
   return <StatusMark status={isTroubled ? 'warning' : state} text={text} />;
