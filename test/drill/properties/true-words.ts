@@ -105,7 +105,10 @@ export const trueWords: Property = {
   'false-failure': {
     seconds: 0,
     find: (now) => {
-      const failed = now.deeds.filter(({ exitCode, goal }) => exitCode && goal);
+      // A one-way migration rightly stops after its canary, if it says how to go on.
+      const failed = now.deeds
+        .filter(({ exitCode, goal }) => exitCode && goal)
+        .filter(({ text, output }) => !(text.includes('state-risk') && output?.includes('hoodctl rollout approve')));
       const hasCause = now.was('disturbed') || now.hasFlawedRelease;
       return hasCause
         ? []

@@ -21,7 +21,9 @@ export async function repair(run: Run): Promise<void> {
   const verb = wishes.find((one) => advice.includes(one));
   if (verb !== undefined) {
     if (verb === 'rollback') run.declare('going-back');
-    await run.type(command(verb, '--reason', 'advised'), { isAdvised: true });
+    // A group is approved through one of its rollouts.
+    const printed = new RegExp(`hoodctl \\w+ ${verb} [\\w-]+`).exec(advice)?.[0].split(' ');
+    await run.type([...(printed ?? command(verb)), '--reason', 'advised'], { isAdvised: true });
     await run.wait(5);
     await watch();
   }

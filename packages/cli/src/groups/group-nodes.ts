@@ -3,6 +3,7 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import type { ComponentProgress, RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import { attemptStatusText, nodeMessagesOf } from '@hoodcloud/contracts/http/view-text';
+import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import { oneLine } from '@hoodcloud/domain/text/printable';
 import type { ApiClient } from '../api/api-client.ts';
 
@@ -54,8 +55,14 @@ export async function healthCheckLines(api: ApiClient, { components }: RolloutGr
   return linesOf(await nodesIn(api, running, ['validating']), nodeMessagesOf);
 }
 
-/** What can be done with a paused group. A rollback needs an upgraded node, and must not have begun. */
+export function awaitsApproval({ status_reason, blocked_by = [] }: ComponentProgress): boolean {
+  return [status_reason, ...blocked_by].some((one) => one !== null && asksForApproval(one.code));
+}
+
+/** What can be done with a group that waits for a person. A rollback needs an upgraded node, and must not have begun. */
 function adviceLines({ id, status, direction, components }: RolloutGroupStatusView, hasFailures: boolean): string[] {
+  const toApprove = status === 'running' && components.find(awaitsApproval)?.rollout_id;
+  if (toApprove) return [`Next: hoodctl rollout approve ${toApprove}`];
   if (status !== 'paused') return [];
   const isUpgrade = direction !== 'rollback';
   const isStalled = components.some(({ status_reason }) => status_reason?.code === 'health_check_stalled');

@@ -3,7 +3,6 @@ import { PATHS } from '@hoodcloud/contracts/http/api-paths';
 import { componentNodesText } from '@hoodcloud/contracts/http/group-text';
 import type { RolloutGroupStatusView } from '@hoodcloud/contracts/http/rollout-groups';
 import { groupSucceeded } from '@hoodcloud/domain/group/group-succeeded';
-import { asksForApproval } from '@hoodcloud/domain/reasons/approval-reasons';
 import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { oneLine, oneLineIn } from '@hoodcloud/domain/text/printable';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
@@ -11,7 +10,7 @@ import type { CommandIo } from '../command/command-io.ts';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
 import { unlessAway } from '../watch/outage.ts';
 import { conditionOf } from '../watch/read-conditions.ts';
-import { closingText, healthCheckLines } from './group-nodes.ts';
+import { awaitsApproval, closingText, healthCheckLines } from './group-nodes.ts';
 import { readinessLines, renderComponents, renderGroupStatus } from './group-text.ts';
 
 const POLL_INTERVAL_MS = 500;
@@ -39,12 +38,8 @@ export function groupExitCode(
     case 'paused':
       // Otherwise an operator's request is still pending or being carried out.
       return waiting?.kind === 'pause' ? EXIT.needsPerson : null;
-    case 'running': {
-      const asks = components.some(({ status_reason, blocked_by = [] }) =>
-        [status_reason, ...blocked_by].some((one) => one !== null && asksForApproval(one.code)),
-      );
-      return asks ? EXIT.needsPerson : null;
-    }
+    case 'running':
+      return components.some(awaitsApproval) ? EXIT.needsPerson : null;
   }
 }
 

@@ -132,3 +132,14 @@ it.each([
   );
   expect(code).toBe(expected);
 });
+
+it('a group that waits for an approval names the rollout to approve', async () => {
+  const running = { status: 'running', status_reason: null, why: [] };
+  const components = [
+    { rollout_id: 'done', ...running },
+    { rollout_id: 'asks', ...running, blocked_by: [reasonView('waiting_for_approval')] },
+  ];
+  const body = { id: ROLLOUT_ID, components, items: [], ...running };
+  const { code, out } = await runWith(() => ({ body }), 'group', 'status', ROLLOUT_ID, '--watch');
+  expect([code, out.trim().split('\n').at(-1)]).toEqual([3, 'Next: hoodctl rollout approve asks']);
+});
