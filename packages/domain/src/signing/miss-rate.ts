@@ -50,8 +50,11 @@ export function compareMisses(marks: string, usualShare: number): 'no_worse' | '
   const variance = turns * Math.max(usualShare, 0.1) * (1 - usualShare) * (1 + turns / TURNS_KEPT);
   const limit = Math.max(CLEARLY.share * turns, CLEARLY.deviations * Math.sqrt(variance));
   if (outages >= OUTAGES && excess >= limit) return 'worse';
-  if (turns < FEW_TURNS && marks.includes(MARKS.missed)) return 'unclear';
-  return outages > 0 && excess > 0.1 * turns && turns < ENOUGH_TURNS ? 'unclear' : 'no_worse';
+  if (outages === 0) return turns < FEW_TURNS && marks.includes(MARKS.missed) ? 'unclear' : 'no_worse';
+  // Without its longest outage, a short sample of a bad release can look as good as usual.
+  const due = dueTurns(marks).length;
+  const seemsWorse = (due - turns + missed) / due > usualShare + 0.1;
+  return turns < (seemsWorse ? ENOUGH_TURNS : 2 * FEW_TURNS) ? 'unclear' : 'no_worse';
 }
 
 /** `missesOften` is false with fewer misses than this. */
