@@ -322,3 +322,22 @@ it.each(['maintenance', 'syncing'])(
     ]);
   },
 );
+
+it.each([
+  ['is unanswered', null, true],
+  ['ended after that report', 30, true],
+  ['had ended before', 90, false],
+])('a silent host was last seen stopped, and the command of its skipped upgrade %s', async (_, endedAgo, mayRun) => {
+  const { old, open } = await failedOver();
+  const { db } = fixture;
+  const rollout_id = await insertRollout(db, { status: 'canceled', ended_at: new Date() });
+  await insertRolloutNode(db, rollout_id, old.nodeId);
+  await sql`
+    insert into agent_commands (node_id, rollout_id, rollout_node_id, attempt_id, operation, payload, workflow_id,
+                                created_at, deadline_at, status, outcome, ended_at)
+    select node_id, rollout_id, id, id, 'UPGRADE', '', '', now() - interval '2 minutes', now(),
+           ${endedAgo ? 'completed' : 'acknowledged'}, ${endedAgo && 'completed'}, now() - make_interval(secs => ${endedAgo})
+      from rollout_nodes where rollout_id = ${rollout_id}`.execute(db);
+  await silence(old);
+  expect((await open()).some(({ summary }) => summary.includes('was not seen to stop'))).toBe(mayRun);
+});

@@ -47,15 +47,22 @@ export const IS_UNREADABLE = sql`coalesce(starts_with(c.health_error, ${UNREADAB
 
 export const MAY_RUN = sql`(c.active or c.in_transition or ${IS_UNREADABLE})`;
 
+/** Its last report is from the middle of a command, which may have started it since. That outlasts a skip or a cancel. */
+const WAS_IN_COMMAND = sql`exists (
+  select from rollout_nodes rn join agent_commands a on a.rollout_node_id = rn.id
+   where rn.node_id = n.id and a.operation in ('UPGRADE', 'COMPENSATE')
+     and c.updated_at between a.created_at and coalesce(a.ended_at, 'infinity'))`;
+
 /** Every component of these nodes, by node id and name. */
 export async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
+  const isRecent = sql`c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000})`;
   const { rows } = await sql<KeyHolder>`
     select n.id as "nodeId", n.name, c.binary_name as "binaryName",
            case when c.keys_loaded_at = c.updated_at then 'loaded'
                 when ${MAY_RUN} or n.state = 'maintenance' and (c.crashed or not ${IS_IN_CHECK}) then 'starting'
-                when c.crashed then 'crashed' else 'stopped' end as state,
-           c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000})
-             and not ${IS_UNREADABLE} as "isReporting",
+                when c.crashed then 'crashed'
+                when not ${isRecent} and ${WAS_IN_COMMAND} then 'starting' else 'stopped' end as state,
+           ${isRecent} and not ${IS_UNREADABLE} as "isReporting",
            coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt",
            (extract(epoch from c.updated_at) * 1000)::float8 as "reportedAt"
       from nodes n join node_components c on c.node_id = n.id
