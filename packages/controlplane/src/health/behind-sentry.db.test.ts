@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, expect, it } from 'vitest';
+import { loadBudgets } from '../policies/load-budgets.ts';
 import { chainHealth, HealthFixture } from '../testing/health/health-fixture.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { healthValidation } from './health-validation.ts';
+import { upgradeIncidents } from './upgrade-incidents.ts';
 
 const fixture = await HealthFixture.create();
 afterAll(() => fixture.dispose());
@@ -44,7 +46,7 @@ async function checkOfSentry({
   }));
   await healthValidation(services, new ChainEvaluators(async () => chainHealth(), services.log)).run(fixture.at(61));
   const { codes, stalled_at } = await fixture.validationRow(id);
-  return `${stalled_at ? 'stalled ' : ''}${codes}`;
+  return { verdict: `${stalled_at ? 'stalled ' : ''}${codes}`, chain, sentry, validator, rollout_node_id };
 }
 
 const offline = { last_heartbeat_at: fixture.zero };
@@ -81,7 +83,32 @@ it.each([
   ],
   ['has not reported for days', { row: { last_heartbeat_at: fixture.at(-200_000) } }, 'health_passed'],
 ])('the check of one of two sentries, whose validator %s', async (_, fleet, verdict) => {
-  expect(await checkOfSentry(fleet)).toBe(verdict);
+  expect(await checkOfSentry(fleet)).toMatchObject({ verdict });
+});
+
+it('a sentry that was rolled back counts as lost until its validator has its peers again', async () => {
+  const { db, services } = fixture;
+  const { chain, sentry, validator, rollout_node_id } = await checkOfSentry({ after: 1, row: { name: 'val' } });
+  await db
+    .updateTable('rollout_nodes')
+    .set({ status: 'failed', upgrade_phase: 'ROLLED_BACK', ended_at: fixture.at(62) })
+    .where('id', '=', rollout_node_id)
+    .execute();
+  const seenAt = async (second) => {
+    await upgradeIncidents(services).run(fixture.at(second));
+    const [{ unreached }] = await loadBudgets(db, { ...chain, node_type: 'sentry' }, fixture.at(second));
+    return {
+      unreached,
+      ...(await db.selectFrom('incidents').selectAll().where('node_id', '=', sentry.nodeId).executeTakeFirst()),
+    };
+  };
+  expect(await seenAt(63)).toMatchObject({
+    status: 'open',
+    summary: expect.stringContaining('Restart val'),
+    unreached: [{ nodeId: sentry.nodeId, validator: 'val' }],
+  });
+  await fixture.beats(validator, 65, 80, () => ({ component: { metrics: [{ name: 'comet_peers', value: 2 }] } }));
+  expect(await seenAt(81)).toMatchObject({ status: 'resolved', unreached: [] });
 });
 
 it.each([

@@ -1,10 +1,10 @@
 import { SENTRY } from '@hoodcloud/domain/node/node-types';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
-import { type RawBuilder, sql } from 'kysely';
+import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { OFFLINE_AFTER_MS, onlineAt } from '../nodes/liveness.ts';
-import { PEERS_OF_PART } from '../nodes/node-readings.ts';
+import { latestPeers } from '../nodes/node-readings.ts';
 import { MAY_RUN } from '../nodes/shared-keys.ts';
 import { SAMPLE } from './load-witnesses.ts';
 import type { OpenValidation } from './open-validations.ts';
@@ -73,13 +73,4 @@ async function lostPeer(db: Db, check: OpenValidation, now: Date): Promise<Reaso
   const { silent, ...params } = rows[0];
   const detail = `It may instead have lost ${silent}, which does not report, so look at that host first.`;
   return reason('validator_lost_peer', { ...params, ...(silent !== null && { detail }) });
-}
-
-/** The median over the last heartbeats of the node `n` in that time, because a peer that refuses it counts for a moment. */
-function latestPeers(when: RawBuilder<unknown>): RawBuilder<unknown> {
-  return sql`(
-    select percentile_disc(0.5) within group (order by ${PEERS_OF_PART}) as peers
-      from (select components from node_heartbeats
-             where node_id = n.id and received_at ${when} order by received_at desc limit 4) h,
-           jsonb_array_elements(h.components) as part)`;
 }

@@ -3,7 +3,9 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { resolveIncident } from '../incidents/incident-service.ts';
+import { restateIncident } from '../incidents/open-incident.ts';
 import { isAmong, loadUnwell } from '../nodes/node-conditions.ts';
+import { loadUnreachedSentries } from '../nodes/unreached-sentries.ts';
 
 const ACTOR = 'system:upgrade-watch';
 /** The heartbeats just after a failure may be from before it, and a crashing node is well for moments. */
@@ -12,6 +14,8 @@ const WELL_MS = 30_000;
 interface Candidate {
   readonly id: string;
   readonly nodeId: string;
+  readonly summary: string;
+  readonly details: Readonly<Record<string, unknown>>;
   /** The node has passed a later check of the same component, or the upgrade that stalled was undone. */
   readonly isSuperseded: boolean;
   /** Nothing is left to do once the node is well. */
@@ -35,21 +39,33 @@ export function upgradeIncidents({ db }: Pick<Services, 'db'>): Reconciler {
       });
       wellSince = new Map(well.map(({ id }) => [id, wellSince.get(id) ?? now]));
       const over = open.filter(({ id, isSuperseded }) => isSuperseded || now - (wellSince.get(id) ?? now) >= WELL_MS);
-      for (const { id, isSuperseded } of over) {
+      const ended = over.length === 0 ? [] : await withoutUnreached(db, at, over);
+      for (const { id, isSuperseded } of ended) {
         const reason = isSuperseded
           ? 'The node was rolled back, or has passed a later health check.'
           : 'The node is healthy again.';
         await db.transaction().execute((tx) => resolveIncident(tx, { id, actor: ACTOR, reason }));
       }
-      return over.length;
+      return ended.length;
     },
   };
+}
+
+/** A sentry has not recovered before its validator is back. Its incident says what is left to do. */
+async function withoutUnreached(db: Db, now: Date, over: readonly Candidate[]): Promise<Candidate[]> {
+  const unreached = await loadUnreachedSentries(db, now);
+  for (const { incidentId, name, validator } of unreached) {
+    const known = over.find(({ id }) => id === incidentId);
+    const summary = `${validator} still has fewer peers than before the upgrade of ${name}, so rollouts count that sentry as unavailable. Restart ${validator}, which may have stopped dialing it. If the loss is intended, resolve this incident.`;
+    if (known && known.summary !== summary) await restateIncident(db, incidentId, { summary, details: known.details });
+  }
+  return over.filter(({ id }) => !unreached.some(({ incidentId }) => incidentId === id));
 }
 
 /** Good health does not show that the keys are right, so lost keys must be back, and added ones need a person. */
 async function loadCandidates(db: Db): Promise<Candidate[]> {
   const { rows } = await sql<Candidate>`
-    select i.id, i.node_id as "nodeId",
+    select i.id, i.node_id as "nodeId", i.summary, i.details,
            exists (select from rollout_nodes rn join health_validations v on v.rollout_node_id = rn.id
                     where rn.node_id = i.node_id and v.binary_name = o.binary_name and v.status = 'passed'
                       and v.created_at > i.created_at)

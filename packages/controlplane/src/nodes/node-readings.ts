@@ -1,7 +1,7 @@
 import type { NodeDuty } from '@hoodcloud/domain/node/node-duty';
 import type { PowerReport } from '@hoodcloud/domain/policy/count-quorum';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
-import { sql } from 'kysely';
+import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
 
@@ -94,3 +94,12 @@ export const HAS_NO_PEERS = sql`(n.application_health = 'degraded' and exists (
   select from jsonb_array_elements(
     (select components from node_heartbeats where node_id = n.id order by received_at desc limit 1)) as part
    where ${PEERS_OF_PART} = 0))`;
+
+/** The median over the last heartbeats of the node `n` in that time, because a peer that refuses it counts for a moment. */
+export function latestPeers(when: RawBuilder<unknown>): RawBuilder<unknown> {
+  return sql`(
+    select percentile_disc(0.5) within group (order by ${PEERS_OF_PART}) as peers
+      from (select components from node_heartbeats
+             where node_id = n.id and received_at ${when} order by received_at desc limit 4) h,
+           jsonb_array_elements(h.components) as part)`;
+}

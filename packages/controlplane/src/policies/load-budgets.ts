@@ -9,6 +9,7 @@ import type { Db } from '../db/database.ts';
 import { DOWN_AS, IS_REPLACED } from '../nodes/down-as.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { loadConditions } from '../nodes/node-conditions.ts';
+import { loadUnreachedSentries } from '../nodes/unreached-sentries.ts';
 import { loadPolicies } from './load-policies.ts';
 import { FLYING, isDown, isUnavailable } from './unavailable-nodes.ts';
 
@@ -47,9 +48,25 @@ export async function loadBudgets(
     if (group === null) continue;
     const groups = await countGroups(db, spec, now, group);
     const isBuiltIn = builtIn.some((one) => one.spec === spec);
-    facts.push({ name, isBuiltIn, scope: spec.scope, per, maxUnavailable: spec.max_unavailable, groups });
+    const ofSentries = isBuiltIn && {
+      unreached: await loadUnreachedSentries(db, now, isAvailable(chainProfileId, now)),
+    };
+    facts.push({
+      name,
+      isBuiltIn,
+      scope: spec.scope,
+      per,
+      maxUnavailable: spec.max_unavailable,
+      groups,
+      ...ofSentries,
+    });
   }
   return facts;
+}
+
+function isAvailable(chain: string, now: Date): RawBuilder<unknown> {
+  return sql`sentry.chain_profile_id = ${chain} and exists (
+    select from nodes n ${FLYING} where n.id = sentry.id and not ${isUnavailable(now)})`;
 }
 
 /** A validator behind sentries has no other peers, so a rollout never takes them all. */

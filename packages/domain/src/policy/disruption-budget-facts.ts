@@ -12,6 +12,15 @@ export interface BudgetFacts {
   readonly maxUnavailable: number | string;
   /** Keyed by the value of `per`, or by '' without `per` and for nodes that lack the label. Empty groups are omitted. */
   readonly groups: ReadonlyMap<string, BudgetGroup>;
+  /** Only in the built-in budget of sentries. They count as unavailable too, and are not counted in `groups`. */
+  readonly unreached?: readonly UnreachedSentry[];
+}
+
+/** A sentry that is well, and that a validator no longer has as a peer. */
+export interface UnreachedSentry {
+  readonly nodeId: string;
+  readonly name: string;
+  readonly validator: string;
 }
 
 /** The nodes that share a budget. */

@@ -118,8 +118,12 @@ function holdOf(budget: BudgetFacts, node: FleetNodeFacts, context: GateContext)
   const isRepair = isUnavailable(node) && group.down + all < count;
   if (budget.isBuiltIn && (isRepair || isHalted(context.snapshot.chain, context.now))) return [];
   const itself = isUnavailable(node) ? 0 : 1;
-  if (group.unavailable + starting.length + itself <= count) return [];
-  const who = [...group.names, ...starting.slice(0, MOST_NAMES + 1)].filter((name) => name !== node.name);
+  const unreached = (budget.unreached ?? [])
+    .filter(({ nodeId, name }) => nodeId !== node.nodeId && !starting.includes(name))
+    .map(({ name, validator }) => `${name} until ${validator} is restarted or dials it again`);
+  const down = group.unavailable + unreached.length + starting.length;
+  if (down + itself <= count) return [];
+  const who = [...unreached, ...group.names, ...starting.slice(0, MOST_NAMES + 1)].filter((name) => name !== node.name);
   return [
     {
       reason: reason('disruption_budget_reached', {
@@ -128,8 +132,8 @@ function holdOf(budget: BudgetFacts, node: FleetNodeFacts, context: GateContext)
         limit: count,
         members: group.members,
         how,
-        down: group.unavailable + starting.length,
-        who: named(who, group.unavailable + starting.length - (1 - itself)),
+        down,
+        who: named(who, down - (1 - itself)),
       }),
       until: context.now + ASK_AGAIN_MS,
       rule: { name: `disruption_budget/${budget.name}`, persons: 1 },

@@ -122,3 +122,10 @@ test.each([
 ])('a limit of %s of %i nodes is %i, and the message explains the minimum', (max, members, count, how) => {
   expect(budgetLimit(max, members)).toEqual({ count, how });
 });
+
+test('a sentry that its validator has lost holds the others, and may itself be changed', () => {
+  const budgets = [{ ...aBudget({}), isBuiltIn: true, unreached: [{ nodeId: 'a', name: 'a', validator: 'val' }] }];
+  const decide = (node) => decideNext(aSnapshot({ nodes: [aRow(node)], budgets }), now);
+  expect(reported(decide('a'))).toBe('run a#1 (running)');
+  expect(decide('b').reasons.map(messageOf).join()).toContain('1 (a until val is restarted or dials it again)');
+});
