@@ -43,6 +43,8 @@ export interface NodeTruth {
   readonly release: string | null;
   readonly height: number | null;
   readonly loadedKey: string | null;
+  /** Only for a node that runs with the validator's key. */
+  readonly peers?: number;
   /** The address in the key file, and the hash of the file. */
   readonly keyFile: string | null;
   readonly signedHeight: number | null;

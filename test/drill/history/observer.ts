@@ -24,10 +24,17 @@ export class Observer {
   }
 
   async look(hosts: readonly Host[]): Promise<Truth> {
-    const nodes = Promise.all(hosts.map(async (host) => [host.name, await nodeOn(host)] as const));
+    const nodes = Promise.all(hosts.map(async (host) => [host.name, await this.#lookAt(host)] as const));
     // The witness restarts at a fork. The blocks that were not read are read next time.
     await this.#followChain().catch(() => undefined);
     return { ...this.#chain, nodes: Object.fromEntries(await nodes) };
+  }
+
+  async #lookAt(host: Host): Promise<NodeTruth> {
+    const node = await nodeOn(host);
+    if (node.loadedKey !== this.#validatorKey) return node;
+    const info = (await rpc(rpcUrlOf(host), 'net_info', ANSWER_MS).catch(() => null)) as { n_peers: string } | null;
+    return info ? { ...node, peers: Number(info.n_peers) } : node;
   }
 
   async #followChain(): Promise<void> {

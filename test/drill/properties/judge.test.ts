@@ -121,6 +121,15 @@ const PLANTED = [
       said({ incidents: [{ ...INCIDENT, id: `${sample.at > 60}`, summary: 'rpc was not seen to stop' }] })(sample),
   ],
   ['page-invents-a-start', said({ incidents: [{ ...INCIDENT, node: 'old', summary: 'old started at boot with it' }] })],
+  [
+    'lost-sentry-forgotten',
+    (sample) => {
+      sample.nodes.validator.peers = 1;
+      rollout({ status: 'rolled_back' })(sample);
+    },
+    {},
+    span('disturbed'),
+  ],
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],

@@ -95,6 +95,18 @@ export const truePages: Property = {
         .filter(({ node, summary }) => summary.includes('started at boot') && !hasRunSinceFailover(now, node ?? ''))
         .map(({ id, summary }) => [id, `this node has not run since the failover: ${summary}`]),
   }),
+  // It still signs, until the next upgrade stops its last peer.
+  'lost-sentry-forgotten': whileHeard({
+    seconds: BRIEF_SECONDS,
+    find: (now) => {
+      const { nodes, said } = now.sample;
+      const isQuiet = said?.incidents.length === 0 && said.rollout?.status === 'rolled_back' && now.troubles.size === 0;
+      if (!isQuiet || now.was('disturbed')) return [];
+      return now.signers
+        .filter((name) => nodes[name]?.peers === 1)
+        .map((name) => [name, `${name} has only one of its sentries left, and no incident says so`]);
+    },
+  }),
   'false-page': whileHeard({
     seconds: 0,
     find: (now) =>
