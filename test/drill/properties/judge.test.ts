@@ -125,7 +125,7 @@ const PLANTED = [
     'lost-sentry-forgotten',
     (sample) => {
       sample.nodes.validator.peers = 1;
-      rollout({ status: 'rolled_back' })(sample);
+      rollout({ nodes: { sentry: 'failed' } })(sample);
     },
     {},
     span('disturbed'),

@@ -97,11 +97,11 @@ export const truePages: Property = {
   }),
   // It still signs, until the next upgrade stops its last peer.
   'lost-sentry-forgotten': whileHeard({
-    seconds: BRIEF_SECONDS,
+    seconds: 2 * BRIEF_SECONDS,
     find: (now) => {
       const { nodes, said } = now.sample;
-      const isQuiet = said?.incidents.length === 0 && said.rollout?.status === 'rolled_back' && now.troubles.size === 0;
-      if (!isQuiet || now.was('disturbed')) return [];
+      const hasFailed = Object.values(said?.rollout?.nodes ?? {}).includes('failed');
+      if (!hasFailed || said?.incidents.length || now.was('disturbed')) return [];
       return now.signers
         .filter((name) => nodes[name]?.peers === 1)
         .map((name) => [name, `${name} has only one of its sentries left, and no incident says so`]);
