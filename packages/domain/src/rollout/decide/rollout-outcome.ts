@@ -204,10 +204,17 @@ function rollbackIncomplete(rows: Rows): Reason {
 
 function rollbackCompleted(rows: Rows): Reason {
   const [back, unsure] = [rolledBack(rows), notUndone(rows)];
+  const undone = rows.filter(
+    (row) => row.attemptDirection === 'upgrade' && row.phase === 'ROLLED_BACK' && !unsure.includes(row),
+  );
   return reason('rollback_completed', {
     count: back.length,
     ...(unsure.length > 0 && { not_undone: unsure.length }),
-    ...detail([...listed('May be on the new version', unsure), ...listed(LEFT_STOPPED, back.filter(isLeftStopped))]),
+    ...detail([
+      ...listed('Already back after a failed upgrade', undone),
+      ...listed('May be on the new version', unsure),
+      ...listed(LEFT_STOPPED, back.filter(isLeftStopped)),
+    ]),
   });
 }
 
