@@ -104,7 +104,7 @@ it('a sentry that was rolled back counts as lost until its validator has its pee
   };
   expect(await seenAt(63)).toMatchObject({
     status: 'open',
-    summary: expect.stringContaining('Restart val'),
+    summary: expect.stringContaining('If all its sentries run, restart val'),
     unreached: [{ nodeId: sentry.nodeId, validator: 'val' }],
   });
   await fixture.beats(validator, 65, 80, () => ({ component: { metrics: [{ name: 'comet_peers', value: 2 }] } }));

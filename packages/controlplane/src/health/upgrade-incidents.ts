@@ -56,7 +56,7 @@ async function withoutUnreached(db: Db, now: Date, over: readonly Candidate[]): 
   const unreached = await loadUnreachedSentries(db, now);
   for (const { incidentId, name, validator } of unreached) {
     const known = over.find(({ id }) => id === incidentId);
-    const summary = `${validator} still has fewer peers than before the upgrade of ${name}, so rollouts count that sentry as unavailable. Restart ${validator}, which may have stopped dialing it. If the loss is intended, resolve this incident.`;
+    const summary = `${validator} still has fewer peers than before the upgrade of ${name}, so rollouts count that sentry as unavailable. If all its sentries run, restart ${validator}, which may have stopped dialing that one. If the loss is intended, resolve this incident.`;
     if (known && known.summary !== summary) await restateIncident(db, incidentId, { summary, details: known.details });
   }
   return over.filter(({ id }) => !unreached.some(({ incidentId }) => incidentId === id));
