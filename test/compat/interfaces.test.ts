@@ -2,19 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { longTest } from '@hoodcloud/testkit/long-test';
 import { expect, it } from 'vitest';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
-import { readInterfaces } from '../../tools/compat/interfaces.ts';
-import { breaksSince } from '../../tools/compat/release-interfaces.ts';
 import { droppedLibraries } from '../../tools/compat/release-libraries.ts';
-import { checkOutRelease, RELEASES } from '../../tools/compat/release-tree.ts';
-
-// `npm run check` makes the same comparison.
-longTest('today’s interfaces break no user of any release', async () => {
-  const now = await readInterfaces(ROOT);
-  for (const release of RELEASES) expect(await breaksSince(release, now), release).toEqual([]);
-});
+import { checkOutRelease } from '../../tools/compat/release-tree.ts';
 
 it('a shallow clone is told to fetch its history', async () => {
   const clone = mkdtempSync(join(tmpdir(), 'hoodcloud-shallow-'));
