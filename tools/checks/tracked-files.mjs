@@ -28,10 +28,13 @@ export function readText(file) {
   }
 }
 
-/** @returns {Promise<string>} a short hash of those files, whether or not their changes are committed */
+/** Nothing imports a test file, and a run must not outdate itself by recording its results. */
+const AFFECTS_NO_OTHER = /\.test\.ts$|^test\/(\w+\/)?results\.tsv$/;
+
+/** @returns {Promise<string>} a short hash of the other files, whether or not their changes are committed */
 export async function workTreeHash() {
   const hash = createHash('sha256');
-  for (const file of (await trackedFiles()).sort()) {
+  for (const file of (await trackedFiles()).filter((one) => !AFFECTS_NO_OTHER.test(one)).sort()) {
     if (existsSync(join(ROOT, file))) hash.update(`\0${file}\0`).update(readFileSync(join(ROOT, file)));
   }
   return hash.digest('hex').slice(0, 16);

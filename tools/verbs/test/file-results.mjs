@@ -1,23 +1,63 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
-import { cacheDir, ROOT } from '../../bootstrap/paths.mjs';
+import { createHash } from 'node:crypto';
+import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { ROOT } from '../../bootstrap/paths.mjs';
 import { runCollected } from '../../bootstrap/run-command.mjs';
-import { workTreeHash } from '../../checks/tracked-files.mjs';
 
-/** @typedef {{ file: string, passed: boolean, seconds: number }} FileResult */
+/** @typedef {{ file: string, passed: boolean, seconds: number, code: string }} FileResult */
 
-/** @returns {Promise<string>} where full runs record their results for the work tree as it is now */
-export async function resultsPath() {
-  return join(cacheDir(), 'full-runs', `${await workTreeHash()}.jsonl`);
+/** It is in the repository, because a full run takes longer than a build machine may last. */
+export const RESULTS_FILE = join(ROOT, 'test/results.tsv');
+
+/**
+ * @param {string} treeHash from `workTreeHash`, which leaves out test files
+ * @param {string} path of a test file
+ * @returns {string} what a result of that file belongs to
+ */
+function codeOf(treeHash, path) {
+  return createHash('sha256').update(treeHash).update(readFileSync(path)).digest('hex').slice(0, 12);
+}
+
+/**
+ * @param {FileResult | undefined} result
+ * @param {string} treeHash
+ * @returns {'passed' | 'outdated' | 'failed' | 'not run'} `outdated` if it has passed on other code
+ */
+export function statusOf(result, treeHash, root = ROOT) {
+  if (result === undefined) return 'not run';
+  if (!result.passed) return 'failed';
+  return result.code === codeOf(treeHash, join(root, result.file)) ? 'passed' : 'outdated';
 }
 
 /**
  * @param {string} path
  * @returns {Map<string, FileResult>} the last result of each file
+ * @throws Error for a line that is not a result, as after a merge conflict
  */
 export function readResults(path) {
-  const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : [];
-  return new Map(lines.map((line) => JSON.parse(line)).map((result) => [result.file, result]));
+  const lines = existsSync(path) ? readFileSync(path, 'utf8').split(/\r?\n/) : [];
+  const results = new Map();
+  for (const [index, line] of lines.entries()) {
+    const [, file, result, seconds, code] = /^(\S+)\t(passed|failed)\t(\d+)\t(\w+)$/.exec(line) ?? [];
+    if (file) results.set(file, { file, passed: result === 'passed', seconds: Number(seconds), code });
+    else if (line !== '') throw new Error(`${path}:${index + 1} is not the result of a test file. Delete that line.`);
+  }
+  return results;
+}
+
+/**
+ * Keeps one line for each test file that still exists, in the order of their names.
+ * @param {string} path
+ */
+export function tidyResults(path) {
+  const results = [...readResults(path).values()].filter(({ file }) => existsSync(join(ROOT, file)));
+  writeFileSync(`${path}.new`, results.map(lineOf).sort().join(''));
+  renameSync(`${path}.new`, path);
+}
+
+/** @param {FileResult} result */
+function lineOf({ file, passed, seconds, code }) {
+  return `${file}\t${passed ? 'passed' : 'failed'}\t${seconds}\t${code}\n`;
 }
 
 /**
@@ -64,8 +104,7 @@ export default class FileResults {
  * @param {boolean} passed
  */
 function record(module, passed) {
-  const path = process.env.TEST_RESULTS_FILE;
   const seconds = Math.round(module.diagnostic().duration / 1000);
-  mkdirSync(dirname(path), { recursive: true });
-  appendFileSync(path, `${JSON.stringify({ file: module.relativeModuleId, passed, seconds })}\n`);
+  const code = codeOf(process.env.TEST_TREE_HASH, module.moduleId);
+  appendFileSync(process.env.TEST_RESULTS_FILE, lineOf({ file: module.relativeModuleId, passed, seconds, code }));
 }
