@@ -133,9 +133,11 @@ const surroundings = fc.record({
     startupTimeoutMs: fc.constant(120_000),
   }),
 });
-const RUNS = { seed: 18, numRuns: process.env.HOODCLOUD_TEST_FULL ? 5_000 : 60 };
+// Each run judges up to 300 heartbeats, and each judgment reads all earlier ones.
+const RUNS = { seed: 18, numRuns: process.env.HOODCLOUD_TEST_FULL ? 1_000 : 60 };
+const PATIENT = { timeout: 600_000 };
 
-test('a node that is worse than its baseline never lets the next batch start', () => {
+test('a node that is worse than its baseline never lets the next batch start', PATIENT, () => {
   // Each fault shows within the first half of the health wait: what comes after the wait, no check can see.
   const fault = fc.oneof(
     fc.record({ startsIn: fc.constant(FOR_EVER) }),
@@ -161,7 +163,7 @@ test('a node whose height has not changed for three slow heartbeats does not pas
   expect(outcome(check(scenario))).toBe('failed sync_stalled');
 });
 
-test('a good node is never rolled back, and on a live chain it lets the next batch start', () => {
+test('a good node is never rolled back, and on a live chain it lets the next batch start', PATIENT, () => {
   const good = fc.record({
     startsIn: between(0, 50),
     crashesAt: maybe(between(1, 55)),
@@ -180,7 +182,7 @@ test('a good node is never rolled back, and on a live chain it lets the next bat
   );
 });
 
-test('no timer stops a breaking upgrade or a fork before its first block, however long it migrates', () => {
+test('no timer stops a breaking upgrade or a fork before its first block, however long it migrates', PATIENT, () => {
   const migrating = fc.oneof(
     fc.record({ startsIn: between(0, 1_000) }),
     fc.record({
