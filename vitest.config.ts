@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { leftOutFiles } from './tools/verbs/test/full-run.mjs';
+import { isFullRun, leftOutFiles } from './tools/verbs/test/full-run.mjs';
 import { LongestFirst } from './tools/verbs/test/longest-first.ts';
 
 /** One project per tier. A file's name decides its tier (docs/testing.md). */
@@ -70,8 +70,9 @@ export default defineConfig({
           name: 'e2e',
           ...files('e2e.test'),
           globalSetup: [plainStacks, postgres, temporal, controlPlane],
-          // Each file has its own control plane, agents and chain, which use the CPU even while they wait.
-          maxWorkers: 3,
+          // Each file has its own control plane, agents and chain, which use the CPU even while they wait. Three of the
+          // long tests' fleets fill two cores by waiting alone, and then starve their control planes.
+          maxWorkers: isFullRun(process.env) ? 2 : 3,
           ...slow,
           testTimeout: 1_800_000, // seven times the longest test was not enough at a load average of 40
         },
