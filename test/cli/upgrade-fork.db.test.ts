@@ -1,5 +1,5 @@
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { elf, sha256, UpgradeRig } from './upgrade-rig.ts';
 
 let rig: UpgradeRig;
@@ -17,10 +17,15 @@ const upgrade = (chain: string, version: string, ...more: string[]) => [
   ...more,
 ];
 
-async function announced(options: Parameters<UpgradeRig['chain']>[0] = {}): Promise<string> {
+async function released(options: Parameters<UpgradeRig['chain']>[0] = {}): Promise<string> {
   const chain = await rig.chain(options);
   for (const tag of ['v2.0.0', 'v2.0.1'])
     rig.github.release(`o/${chain}`, { tag, assets: { 'cometbft-linux-amd64': elf(tag) } });
+  return chain;
+}
+
+async function announced(options: Parameters<UpgradeRig['chain']>[0] = {}): Promise<string> {
+  const chain = await released(options);
   await rig.hoodctl(['upcoming', 'announce', chain, '--plan', 'V2 Lambda', '--height', '500']);
   return chain;
 }
@@ -104,4 +109,48 @@ it('does not take a patch for the release of a fork that the chain has crossed w
   const { code, out, err } = await rig.hoodctl(upgrade(chain, 'v2.0.1', '--yes'));
   expect(code, out + err).toBe(0);
   expect(await rig.rollouts(chain)).toMatchObject([{ start_at_height: null }]);
+});
+
+// A policy acts on a manifest as soon as the command has stored it.
+describe.each([
+  ['before the command has planned', /rollout-plans$/],
+  ['after its plan', /start$/],
+])('if somebody else starts a rollout %s', (_, path) => {
+  async function overtaken(ours, theirs) {
+    const send = globalThis.fetch;
+    const spy = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
+      if (!path.test(String(url))) return send(url, init);
+      spy.mockRestore();
+      expect(await rig.hoodctl([...theirs, '--yes'])).toMatchObject({ code: 0 });
+      return send(url, init);
+    });
+    onTestFinished(() => spy.mockRestore());
+    return rig.hoodctl([...ours, '--yes']);
+  }
+
+  it.each([
+    ['fork', announced, FORK],
+    ['patch', released, []],
+  ])('the command follows it if it is for the same %s', async (_kind, prepare, flags) => {
+    const chain = await prepare();
+    const command = upgrade(chain, 'v2.0.0', ...flags);
+    const run = await overtaken(command, command);
+    expect(run).toMatchObject({ code: 0, err: expect.stringContaining('already installs this version') });
+    expect(await rig.rollouts(chain)).toHaveLength(1);
+  });
+
+  it('the command fails if it has replaced the manifest', async () => {
+    const chain = await announced();
+    const command = upgrade(chain, 'v2.0.0', ...FORK);
+    const run = await overtaken([...command, '--replace'], command);
+    expect(run).toMatchObject({ code: 1, err: expect.stringContaining('It already has this release') });
+    expect(run.err.match(/Stored the manifest/g)).toHaveLength(1);
+  });
+
+  it('the command fails if it is for another release', async () => {
+    const chain = await released();
+    const run = await overtaken(upgrade(chain, 'v2.0.0'), upgrade(chain, 'v2.0.1'));
+    expect(run).toMatchObject({ code: 1, err: expect.stringContaining('(cometbft v2.0.1) is active') });
+    expect(await rig.rollouts(chain)).toMatchObject([{ target_version: 'v2.0.1' }]);
+  });
 });

@@ -23,7 +23,7 @@ import { watchRollout } from '../watch/watch-rollout.ts';
 import { calendarFork } from './calendar-fork.ts';
 import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
 import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
-import { findTarget, isSameRelease, runningVersions, someNames, typesBehind } from './upgrade-target.ts';
+import { findChain, findTarget, isSameRelease, runningVersions, someNames, typesBehind } from './upgrade-target.ts';
 
 /** `hoodctl upgrade CHAIN VERSION`. Each step first looks for what an earlier run left, so it can be repeated. */
 export function runUpgrade(
@@ -131,10 +131,18 @@ function isBeforeFork({ nodes }: Upgrade['target'], fork: number | undefined): b
 /** @param active the rollout that the new one would take the chain from */
 async function startAndFollow(upgrade: Upgrade, active: RolloutDetail | null): Promise<ExitCode> {
   let started: RolloutDetail | ExitCode | undefined;
+  let isOvertaken = false;
   try {
     started = await planAndStart(upgrade, await ensureManifest(upgrade));
+  } catch (error) {
+    // A policy may start the release as soon as its manifest is stored. After --replace, that could be the earlier build.
+    if (!(error instanceof ApiError && error.code === 'rollout_active') || upgrade.flags.replace) throw error;
+    const { active: owner } = await findChain(upgrade.api, upgrade.target.chain.chain_profile_id);
+    if (owner === null || owner.id === active?.id) throw error;
+    isOvertaken = true;
+    return await continueActive(upgrade, owner);
   } finally {
-    if (typeof started !== 'object' && active !== null && active.activation !== 'rollout') {
+    if (typeof started !== 'object' && !isOvertaken && active !== null && active.activation !== 'rollout') {
       const release = `${active.binary_name} ${active.target_version}`;
       upgrade.io.remark(`Rollout ${active.id} is unchanged. Nodes that are armed with ${release} stay armed with it.`);
     }

@@ -127,7 +127,7 @@ async function settledNodes(io: CommandIo, api: ApiClient, id: string): Promise<
   }
 }
 
-async function findChain(api: ApiClient, id: string): Promise<ChainView> {
+export async function findChain(api: ApiClient, id: string): Promise<ChainView> {
   const { items } = await api.get<{ items: ChainView[] }>(PATHS.chains);
   const chain = items.find(({ chain_profile_id }) => chain_profile_id === id);
   if (chain) return chain;
