@@ -16,8 +16,8 @@ import { CHAIN, type SdkFleet, startSdkFleet } from './sdk-chain/sdk-fleet.ts';
 
 const MINUTE = 60_000;
 const PLAN = 'V2 Lambda';
-/** Enough to patch four nodes one after the other before the patch would be canceled. */
-const BLOCKS_AHEAD = 110;
+/** A patch is canceled 40 blocks before the fork, and on a busy machine each of the four nodes takes up to 40. */
+const BLOCKS_AHEAD = 220;
 const BLOCK_MS = 1500;
 
 // The tests share one chain and run in order.
