@@ -41,10 +41,13 @@ function nodeSaid({ display_state, components, signing, online }: NodeView): Nod
 
 async function newestRollout(api: Api): Promise<RolloutSaid | null> {
   const { items } = await get<Page<RolloutDetail>>(api, '/rollouts');
-  const id = items.find(({ binary_name }) => binary_name === 'forkd')?.id;
-  if (id === undefined) return null;
-  const { status, target_version: version, fork } = await get<RolloutDetail>(api, `/rollouts/${id}`);
+  const listed = items.find(({ binary_name }) => binary_name === 'forkd');
+  if (listed === undefined) return null;
+  const { id } = listed;
   const rows = (await get<Page<RolloutNodeView>>(api, `/rollouts/${id}/nodes`)).items;
+  const { status, target_version: version, fork } = await get<RolloutDetail>(api, `/rollouts/${id}`);
+  // If the status has changed between the requests, the nodes may be from either side of the change.
+  if (status !== listed.status) return newestRollout(api);
   return {
     id,
     version,
