@@ -31,9 +31,10 @@ describe.skipIf(!hostsAvailable())('a real client is discovered, checked, upgrad
   beforeAll(async () => {
     authority = new TestAuthority();
     authority.issue('gateway', 'DNS:control');
-    vi.stubEnv('NODE_EXTRA_CA_CERTS', authority.path('ca.pem'));
     await writeAgentDownloads(authority.path('agents'), [process.arch as 'x64' | 'arm64']);
     hostOptions = { ownUsr: true, binds: [{ source: await ensureLodestar(), target: LODESTAR_ON_HOST.modules }] };
+    // After the downloads, which may need an authority that the machine names in this variable.
+    vi.stubEnv('NODE_EXTRA_CA_CERTS', authority.path('ca.pem'));
     const env = {
       HOODCLOUD_GATEWAY_TLS_KEY: authority.path('gateway.key'),
       HOODCLOUD_GATEWAY_TLS_CERT: authority.path('gateway.pem'),
