@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { NodeView } from '@hoodcloud/contracts/http/nodes';
@@ -13,6 +14,9 @@ import { TINY_NODE_SCRIPT, type TinyRelease } from './tiny-release.ts';
 const run = promisify(execFile);
 export const BINARY = 'tinynode';
 export const NODE_TYPE = 'validator';
+
+/** When each chain of each test began, on the tiny node's clock. */
+const genesis = new Map<string, number>();
 
 export interface TinyHostParts {
   /** The gateway and the CLI. Agents use TLS when `authority` names a CA file. */
@@ -39,6 +43,10 @@ export class TinyHost {
     this.name = name;
     this.root = join(parts.folder, name);
     for (const inner of ['bin', 'config', 'data', 'state']) mkdirSync(join(this.root, inner), { recursive: true });
+    // A node that starts after its siblings catches up from here. It would otherwise lag behind them for good.
+    const network = join(parts.folder, chain);
+    if (!genesis.has(network)) genesis.set(network, Math.floor(uptime()));
+    writeFileSync(join(this.dataDir, '.clock'), `${genesis.get(network)}\n`);
     const command = [...parts.programs.agent, 'run', '--config', this.agentFile] as const;
     this.agent = new Child(`agent of ${name}`, command, process.env, join(this.root, 'agent.log'));
   }
