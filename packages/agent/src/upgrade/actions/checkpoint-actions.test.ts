@@ -288,51 +288,59 @@ const fault = fc.constantFrom(
   ),
 );
 
-it('never changes a key or a signing state, and restores everything else, in generated directories and crashes', async () => {
-  const keys = fc.uniqueArray(signing, { minLength: 1, maxLength: 4 });
-  const property = fc.asyncProperty(database, database, keys, fault, async (before, after, keyPaths, point) => {
-    const { agent, host, old, back } = await migratingNode();
-    const { dataDir } = agent;
-    let height = 0;
-    const identities = () =>
-      keyPaths
-        .map((path) => join(dataDir, path))
-        .map((path) => [readFileSync(path, 'utf8'), statSync(path).ino, statSync(path).ctimeMs]);
-    const sign = () => {
-      height += 1;
-      for (const path of keyPaths)
-        writeFiles(dataDir, { [path]: path.endsWith('by-flag') ? signState(height) : `${height}` });
-      return identities();
-    };
-    const data = () => Object.entries(treeOf(dataDir)).filter(([path]) => !keyPaths.includes(path));
-    writeFiles(dataDir, {
-      ...before,
-      'config/config.toml': 'priv_validator_state_file = "/in/container/configured"\n',
+// Each seed has its own time limit, so that the full run needs no faster machine than the sample.
+const SEEDS = Array.from({ length: byRun({ sample: 1, full: 30 }) }, (_, index) => 7 + index);
+
+it.for(SEEDS)(
+  'never changes a key or a signing state, and restores everything else, in generated directories and crashes (seed %i)',
+  { timeout: 600_000 },
+  async (seed, { signal }) => {
+    const keys = fc.uniqueArray(signing, { minLength: 1, maxLength: 4 });
+    const property = fc.asyncProperty(database, database, keys, fault, async (before, after, keyPaths, point) => {
+      signal.throwIfAborted(); // after a timeout, further cases would add their clean-up to other tests
+      const { agent, host, old, back } = await migratingNode();
+      const { dataDir } = agent;
+      let height = 0;
+      const identities = () =>
+        keyPaths
+          .map((path) => join(dataDir, path))
+          .map((path) => [readFileSync(path, 'utf8'), statSync(path).ino, statSync(path).ctimeMs]);
+      const sign = () => {
+        height += 1;
+        for (const path of keyPaths)
+          writeFiles(dataDir, { [path]: path.endsWith('by-flag') ? signState(height) : `${height}` });
+        return identities();
+      };
+      const data = () => Object.entries(treeOf(dataDir)).filter(([path]) => !keyPaths.includes(path));
+      writeFiles(dataDir, {
+        ...before,
+        'config/config.toml': 'priv_validator_state_file = "/in/container/configured"\n',
+      });
+      let signed = sign();
+      const atStop = data();
+      const seen: unknown[] = [];
+      const wanted: unknown[] = [];
+      host.onStart = (checksum) => {
+        seen.push(identities());
+        wanted.push(signed);
+        signed = sign();
+        if (checksum === old.checksum) {
+          seen.push(data());
+          wanted.push(atStop);
+          return;
+        }
+        for (const path of Object.keys(before).filter((one) => /ldb|sst/.test(one)))
+          rmSync(join(dataDir, path), { force: true });
+        writeFiles(dataDir, { ...after, schema: '2' });
+      };
+      if (point.endsWith('restore_checkpoint')) await agent.send(UPGRADE, AUTO);
+      else host.behaviours.set(agent.target, 'crashes');
+      await agent.crashAt(point, UPGRADE, point.endsWith('restore_checkpoint') ? back : AUTO);
+      expect([host.process?.checksum, height, ...seen, identities()]).toEqual([old.checksum, 3, ...wanted, signed]);
     });
-    let signed = sign();
-    const atStop = data();
-    const seen: unknown[] = [];
-    const wanted: unknown[] = [];
-    host.onStart = (checksum) => {
-      seen.push(identities());
-      wanted.push(signed);
-      signed = sign();
-      if (checksum === old.checksum) {
-        seen.push(data());
-        wanted.push(atStop);
-        return;
-      }
-      for (const path of Object.keys(before).filter((one) => /ldb|sst/.test(one)))
-        rmSync(join(dataDir, path), { force: true });
-      writeFiles(dataDir, { ...after, schema: '2' });
-    };
-    if (point.endsWith('restore_checkpoint')) await agent.send(UPGRADE, AUTO);
-    else host.behaviours.set(agent.target, 'crashes');
-    await agent.crashAt(point, UPGRADE, point.endsWith('restore_checkpoint') ? back : AUTO);
-    expect([host.process?.checksum, height, ...seen, identities()]).toEqual([old.checksum, 3, ...wanted, signed]);
-  });
-  await fc.assert(property, { seed: 7, numRuns: byRun({ sample: 10, full: 300 }) });
-}, 600_000);
+    await fc.assert(property, { seed, numRuns: 10 });
+  },
+);
 
 it("counts the migration's space when it prepares a checkpoint, and again once it has taken it", async () => {
   const { agent, host, old } = await migratingNode();
