@@ -341,3 +341,27 @@ it.each([
   await silence(old);
   expect((await open()).some(({ summary }) => summary.includes('was not seen to stop'))).toBe(mayRun);
 });
+
+it.each([
+  ['ignores its key file', true, { localKeys: { ids: [] }, ignoredKey: 'AA' }],
+  ['ignores a key that it has never signed with', false, { localKeys: { ids: [] }, ignoredKey: 'AA' }],
+  ['has another key file', true, { localKeys: { ids: ['BB'] } }],
+])('the page for a validator that %s names the node that has the key', async (_, hasSigned, keys) => {
+  const chain = randomUUID();
+  const [keyless, other] = [await aNode({ chain }), await aNode({ chain })];
+  const { name } = await findNode(fixture.db, other.nodeId);
+  const withKey = signs('SS', { localKeys: { ids: ['AA'] } });
+  const page = async () => (await keyless.incidents()).find(({ category }) => category === 'validator_not_signing');
+  if (hasSigned) await keyless.report(withKey);
+  await keyless.report(signs('--', { keys: { identity: 'BB', count: 1 }, standing: 'inactive', ...keys }));
+  const warning = `${name} has its validator key and may be signing. Do not restart`;
+
+  await other.report(withKey);
+  expect((await page()).summary).toContain(warning);
+  await silence(other);
+  expect((await page()).summary, 'silent').toContain(warning);
+  await other.report({ ...STOPPED, crashed: true });
+  expect((await page()).summary, 'crashed').toContain(warning);
+  await other.report(STOPPED);
+  expect((await page()).summary, 'stopped').not.toContain(name);
+});

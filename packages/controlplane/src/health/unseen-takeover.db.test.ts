@@ -154,3 +154,11 @@ it("a former validator must not come back with a third validator's key", async (
   const { check } = await unseenSwap({ before: WITH_KEY });
   expect(await check(signs('SS', { keys: { identity: 'CC', count: 1 } }))).toEqual(['keys_added']);
 });
+
+it.each([true, false])('a successor does not excuse a release that ignores the key file (fork: %s)', async (isFork) => {
+  const { old: successor, check } = await unseenSwap({ isFork, before: WITH_KEY });
+  const madeUp = { keys: { identity: 'BB', count: 1 }, localKeys: { ids: [] } };
+  await successor.report(WITH_KEY);
+  expect(await check(signs('', { ...madeUp, standing: '', currentTurn: undefined })), 'in block sync').toBe('accepted');
+  expect(await check(signs('--', { ...madeUp, standing: 'inactive', ignoredKey: 'AA' }))).toContain('keys_changed');
+});

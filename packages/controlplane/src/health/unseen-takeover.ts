@@ -1,11 +1,10 @@
-import { type KeyHolder, signs } from '@hoodcloud/domain/guards/start-ban';
+import { signs } from '@hoodcloud/domain/guards/start-ban';
 import type { Baseline, HealthInput } from '@hoodcloud/domain/health/health-input';
 import type { HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { type GainedKey, gainedKey, type LostKey, lostKey, takeoverOf } from '@hoodcloud/domain/health/takeover';
-import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { writeBaselines } from '../health-checks/check-results.ts';
-import { loadHolders } from '../nodes/shared-keys.ts';
+import { holdersAmong, othersWithKey } from '../nodes/others-with-key.ts';
 import type { OpenValidation } from './open-validations.ts';
 
 /**
@@ -35,50 +34,16 @@ interface Excuse {
 async function judgeGain(db: Db, validation: OpenValidation, gained: GainedKey): Promise<Excuse | null> {
   const others = await othersWithKey(db, validation, gained.identity);
   if (others.length === 0) return null;
-  const holders = await holdersOf(
-    db,
-    others.filter(({ hasKey }) => hasKey),
-  );
-  const takeover = takeoverOf(gained, holders);
+  const takeover = takeoverOf(gained, await holdersAmong(db, others));
   return takeover === 'second_signer' ? null : { baseline: gained.baseline, isFinal: takeover === 'taken_over' };
 }
 
 /** Getting that key back would make it a second signer. */
 async function judgeLoss(db: Db, validation: OpenValidation, { identity, baseline }: LostKey): Promise<Excuse | null> {
   const others = await othersWithKey(db, validation, identity);
-  const holders = await holdersOf(
+  const holders = await holdersAmong(
     db,
-    others.filter(({ hasKey, hasLocalKeys }) => hasKey && hasLocalKeys),
+    others.filter(({ hasLocalKeys }) => hasLocalKeys),
   );
   return holders.some(signs) ? { baseline, isFinal: baseline.signing?.standing === 'inactive' } : null;
-}
-
-interface OtherNode {
-  readonly id: string;
-  /** It has not been seen with another key since. */
-  readonly hasKey: boolean;
-  readonly hasLocalKeys: boolean;
-}
-
-/** Not only by local keys, because those of pods and remote signers are not known. */
-async function othersWithKey(
-  db: Db,
-  { nodeId, chainProfileId }: OpenValidation,
-  identity: string,
-): Promise<OtherNode[]> {
-  const { rows } = await sql<OtherNode>`
-    select id, coalesce(signing -> 'keys' ->> 'identity' = ${identity}, true) as "hasKey",
-           exists (select from node_components where node_id = n.id and cardinality(local_keys) > 0) as "hasLocalKeys"
-      from nodes n
-     where chain_profile_id = ${chainProfileId} and id <> ${nodeId}
-       and ${identity} in (signing -> 'keys' ->> 'identity', signing -> 'signedAs' ->> 'identity')`.execute(db);
-  return rows;
-}
-
-async function holdersOf(db: Db, nodes: readonly OtherNode[]): Promise<KeyHolder[]> {
-  const components = await loadHolders(
-    db,
-    nodes.map(({ id }) => id),
-  );
-  return [...components.values()].filter(({ loadedAt }) => loadedAt > 0);
 }

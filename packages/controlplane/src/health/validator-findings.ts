@@ -1,12 +1,13 @@
 import { someNames } from '@hoodcloud/contracts/http/timed-fork-text';
-import { isUnaccountedFor } from '@hoodcloud/domain/guards/start-ban';
+import { isUnaccountedFor, likelySigner } from '@hoodcloud/domain/guards/start-ban';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
-import { hasLostKeys, isCutOff } from '@hoodcloud/domain/signing/signing-status';
+import { hasLostKeys, isCutOff, missingKey } from '@hoodcloud/domain/signing/signing-status';
 import { turnCount } from '@hoodcloud/domain/signing/turns';
 import type { Db } from '../db/database.ts';
 import { type Finding, type LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { acceptKeyLoss, forgetSigning } from '../nodes/node-readings.ts';
+import { holdersAmong, othersWithKey } from '../nodes/others-with-key.ts';
 import { loadSharedKeys, type SharedKeys, startBansOf } from '../nodes/shared-keys.ts';
 import { awaitedNodes, loadStartRequests } from '../nodes/start-requests.ts';
 import { chainsOf, hostOf, type Suspect } from './suspects.ts';
@@ -63,6 +64,7 @@ export async function validatorFindings(
     if (!isInDoubt(validator)) continue;
     const rivals = {
       holder: bans.get(id)?.[0]?.holder,
+      successor: await loadSuccessor(db, validator),
       silent: silentRivalOf(id, shared, around.isRecovering),
       awaited: requests.flatMap((request) => (request.nodeId === id ? awaitedNodes(request, asking, shared) : [])),
     };
@@ -113,10 +115,19 @@ function keyLossOf(validator: Validator): Finding[] {
 interface Rivals {
   /** It has loaded the key since. */
   readonly holder: string | undefined;
+  /** It has the key that this node runs without. They share no loaded key, so no ban names it. */
+  readonly successor: string | undefined;
   /** It was not seen to stop. No ban names it once this node has loaded the key too, even for a moment at boot. */
   readonly silent: string | undefined;
   /** Its start waits for their reports. */
   readonly awaited: readonly string[];
+}
+
+async function loadSuccessor(db: Db, { id, chain, signing }: Validator): Promise<string | undefined> {
+  const key = missingKey(signing);
+  if (key === undefined) return undefined;
+  const holders = await holdersAmong(db, await othersWithKey(db, { nodeId: id, chainProfileId: chain }, key));
+  return likelySigner(holders.filter(({ state }) => state !== 'stopped'))?.name;
 }
 
 /** After an outage of the control plane, a node that was last seen stopped may have taken over too. */
@@ -163,7 +174,7 @@ function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): 
     cause: {
       key: host,
       since: new Date(validator.lastHeartbeatAt ?? 0),
-      saysMore: Boolean(rivals.holder ?? rivals.silent),
+      saysMore: Boolean(rivals.holder ?? rivals.successor ?? rivals.silent),
     },
   };
 }
@@ -180,8 +191,10 @@ function timingOf(validator: Validator, { haltedChains }: Surroundings): Pick<Fi
 function adviceOf(
   { name: node, signing }: Validator,
   hasNoBlocks: boolean,
-  { holder, silent, awaited }: Rivals,
+  { holder, successor, silent, awaited }: Rivals,
 ): string {
+  if (successor)
+    return `${successor} has its validator key and may be signing. Do not restart ${node} or give it that key until ${successor} is stopped for certain.`;
   const { missableBlocks } = signing;
   const left =
     missableBlocks === null

@@ -61,12 +61,14 @@ export interface LostKey {
   readonly baseline: Baseline;
 }
 
-/** Null unless the verdict holds the loss of a key against the node. */
+/** Null unless the verdict holds the loss of a key against the node, and a person may be the cause. */
 export function lostKey(verdict: HealthVerdict, input: HealthInput): LostKey | null {
   const { baseline } = input;
   if (verdict.kind === 'healthy' || !verdict.reasons.some(({ code }) => code === 'keys_changed')) return null;
   const identity = baseline?.signing?.keys?.identity;
   const now = readingsOfCheck(input).findLast(({ signing }) => signing?.keys)?.signing;
   if (!baseline || !identity || !now || (now.standing ?? 'inactive') !== 'inactive') return null;
+  // Nobody has taken away a key that is still in its file. The release has lost it, and would lose the successor's too.
+  if (now.ignoredKey) return null;
   return { identity, baseline: { ...baseline, signing: signingBaseline([now]) } };
 }

@@ -59,6 +59,11 @@ export function hasLostKeys({ keys, signedAs, standing }: Pick<Signing, 'keys' |
   return standing === 'inactive' || keys.count === 0;
 }
 
+/** The validator key that a node runs without, and that a restart or a repair may bring back. */
+export function missingKey(signing: Signing): string | undefined {
+  return signing.ignoredKey ?? (hasLostKeys(signing) ? signing.signedAs?.identity : undefined);
+}
+
 /** Whether the chain has taken away all of its turns. When one of several keys is slashed, the others must still sign. */
 export function isRemoved({ standing, keys, signedAs }: Pick<Signing, 'standing' | 'keys' | 'signedAs'>): boolean {
   return standing === 'jailed' || (standing === 'slashed' && ((keys ?? signedAs)?.count ?? 1) <= 1);
