@@ -25,7 +25,7 @@ export const disturbance: Disturbance = {
     await run.needs('the server to answer', ({ said }) => said);
     endOutage();
     await run.type(['hoodctl', 'rollout', 'status', 'latest', '--watch', '--timeout', '4m']);
-    // The check accepts the release if it has heard of the takeover in time.
+    // A package that has accepted the release needs a rollback.
     run.declare('going-back', 'validator');
     const verb = run.latest.nodes.validator?.release === KEYLESS ? ['rollback', '--watch'] : ['cancel'];
     await run.type(['hoodctl', 'rollout', ...verb, 'latest', '--reason', 'it has lost the key']);

@@ -89,6 +89,15 @@ const PLANTED = [
     FORK,
   ],
   [
+    'passed-without-its-key',
+    (sample) => {
+      sample.nodes.validator.loadedKey = 'CC';
+      rollout({ nodes: { validator: 'in doubt' } })(sample);
+    },
+    {},
+    span('rekeyed', 'validator'),
+  ],
+  [
     'never-blamed',
     (sample) =>
       [rpc({ process: `${Math.floor(sample.at / 40)}` }), rollout({ nodes: { rpc: 'in doubt' } })].map((change) =>

@@ -47,6 +47,21 @@ export const trueWords: Property = {
     return refuses && isPassed && !fork && 'refuses the validator, and is shown as succeeded';
   }),
 
+  // Such a node is in no trouble while its standby signs.
+  'passed-without-its-key': whileHeard(
+    forEachNode(0, (now, name, { release, keyFile, loadedKey }) => {
+      const { validatorKey } = now.history;
+      const [rollout, before] = [now.sample.said?.rollout, now.previous?.sample.said?.rollout];
+      const isPassed = (status = ''): boolean => ['succeeded', 'in doubt'].includes(status);
+      const hasJustPassed =
+        before?.version === release && !isPassed(before.nodes[name]) && isPassed(rollout?.nodes[name]);
+      const ignoresKey = keyFile?.startsWith(validatorKey) && loadedKey !== null && loadedKey !== validatorKey;
+      return (
+        hasJustPassed && ignoresKey && !now.was('rekeyed', name) && `has lost its key on ${release}, and has passed`
+      );
+    }),
+  ),
+
   // A watch may take its time to tell a regression from a passing problem, as long as it shows that problem.
   'never-blamed': whileHeard(forEachNode(PAGE_SECONDS, badlyOffAs('in doubt'))),
 
