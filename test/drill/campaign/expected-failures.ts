@@ -16,12 +16,6 @@ export function excuses(expected: readonly ExpectedFailure[], scenario: string, 
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
-    why: 'A validator that is cut off after a fork pages nobody until its health check has timed out.',
-    faults: ['no-page'],
-    where: /fork.*,refuses-peers/,
-    shownBy: 'systemd,governance-fork,refuses-peers,agent-killed@check:standby,server-restored@check:first',
-  },
-  {
     why: 'A canceled fork waits until its health checks have timed out, and a fixed release is refused meanwhile.',
     faults: ['no-way-out'],
     where: /fork.*,refuses-peers/,
