@@ -17,7 +17,7 @@ import { chainsOf, prepareTier, TIERS } from './test/tiers.mjs';
 export async function run(args, { chains = true, mutants = [], runOne = runTier } = {}) {
   const { tiers, vitestArgs, whole } = parse(args);
   await setUp({ stores: tiers.some((tier) => TIERS[tier].stores) });
-  if (chains) startChainBuilds(tiers.flatMap(chainsOf));
+  if (chains) startChainBuilds(tiers.slice(1).flatMap(chainsOf));
   const results = [];
   for (const tier of tiers) {
     const refusal = await prepareTier(tier);

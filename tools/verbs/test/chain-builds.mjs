@@ -6,18 +6,18 @@ import { step } from '../../bootstrap/step.mjs';
 const builds = new Map();
 
 /**
- * Builds the chains' binaries one after the other at the lowest priority, so they use only the CPU that tests leave
- * idle. Where one cannot be built, the tests that need it report that.
+ * Builds the chains' binaries one after the other, by default with only the CPU that tests leave idle.
+ * Where one cannot be built, the tests that need it report that.
  * @param {string[]} chains names that tools/chains/build-chains.ts knows
  */
-export function startChainBuilds(chains) {
+export function startChainBuilds(chains, { inBackground = true } = {}) {
   if (!findOnPath('go')) return;
   for (const chain of chains) {
     if (builds.has(chain)) continue;
     const earlier = Promise.all(builds.values());
     builds.set(
       chain,
-      earlier.then(() => build(chain)),
+      earlier.then(() => build(chain, inBackground)),
     );
   }
 }
@@ -27,7 +27,8 @@ export function startChainBuilds(chains) {
  * @param {string[]} chains
  */
 export async function awaitChainBuilds(chains) {
-  startChainBuilds(chains);
+  // Beside a drill, even finding them in the cache would take minutes at the lowest priority.
+  startChainBuilds(chains, { inBackground: false });
   for (const chain of chains.filter((name) => builds.has(name))) {
     await step(`Building the ${chain} binaries with Go`, '1 s, the first time up to 6 min', () => builds.get(chain));
   }
@@ -39,8 +40,9 @@ export async function awaitChainBuilds(chains) {
  */
 const AT_LOWEST_PRIORITY = '{ echo 19 > /proc/self/autogroup; } 2> /dev/null; exec nice -n 19 "$@"';
 
-async function build(chain) {
+async function build(chain, inBackground) {
   const command = [process.execPath, '--import', 'tsx', 'tools/chains/build-chains.ts', chain];
-  const { code, output } = await runCollected('sh', ['-c', AT_LOWEST_PRIORITY, 'sh', ...command]);
+  const [program, ...args] = inBackground ? ['sh', '-c', AT_LOWEST_PRIORITY, 'sh', ...command] : command;
+  const { code, output } = await runCollected(program, args);
   if (code !== 0) console.error(output);
 }
