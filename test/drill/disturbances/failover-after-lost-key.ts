@@ -1,37 +1,12 @@
-import { promoteStandby, retireValidator } from '../run/fail-over.ts';
+import { failOverAfterLostKey } from '../run/lose-key.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
-const KEYLESS = 'v1.0.3';
-
-/**
- * A release leaves the validator running without its key while the server is away, and the standby takes over. The
- * server then returns and undoes that release, which would bring the key back.
- */
+/** The server undoes a release that has lost the key before it knows that the standby signs. */
 export const disturbance: Disturbance = {
   moments: ['before'],
   hits: ['key', 'server'],
   patchOnly: true,
   circumstances: [],
   seconds: 0,
-  async begin(run) {
-    const { runtime, server } = run.fleet;
-    const ends = ['validator', 'standby'].map((name) => run.declare('impaired', name));
-    await run.must(...(await run.release(KEYLESS, 'loses-key')), '--node', 'validator', '--no-watch');
-    await run.needs('the release to run', ({ nodes }) => nodes.validator?.release === KEYLESS);
-    const endOutage = run.declare('blind');
-    await server.host.must('systemctl', 'stop', 'hoodcloud-server');
-    await promoteStandby(run);
-    await server.host.must('systemctl', 'start', 'hoodcloud-server');
-    await run.needs('the server to answer', ({ said }) => said);
-    endOutage();
-    await run.type(['hoodctl', 'rollout', 'status', 'latest', '--watch', '--timeout', '4m']);
-    // A package that has accepted the release needs a rollback.
-    run.declare('going-back', 'validator');
-    const verb = run.latest.nodes.validator?.release === KEYLESS ? ['rollback', '--watch'] : ['cancel'];
-    await run.type(['hoodctl', 'rollout', ...verb, 'latest', '--reason', 'it has lost the key']);
-    await run.wait(10);
-    await retireValidator(run, `${runtime.stop}; ${runtime.disable}`);
-    for (const end of ends) end();
-    return undefined;
-  },
+  begin: (run) => failOverAfterLostKey(run, 'validator'),
 };
