@@ -108,7 +108,9 @@ describe('a container that an operator created', () => {
 
   it('removes the hook container of a crashed agent, and no other', async () => {
     const left = hooks.run(shell('sleep 4242'), never);
-    await expect.poll(() => names(name), { timeout: 60_000 }).toContain(`/${name}.hook-step`);
+    // Docker lists a container that it is still creating, and cannot find it by name until that is done.
+    const step = docker.getContainer(`${name}.hook-step`);
+    await expect.poll(async () => (await step.inspect()).State.Running, { timeout: 60_000 }).toBe(true);
     await hooks.end('step');
     expect(await names(name)).toEqual([`/${name}`]);
     await Promise.allSettled([left]);
