@@ -78,8 +78,10 @@ longTest(
     const untilRow = (host: TinyHost, code: string) =>
       until(`${host.name} to be ${code}`, async () => (await rowOf(host))?.why[0]?.code === code);
     begun.stopSlowly();
+    const id = await stack.create(CHAIN, stack.offer(CHAIN, next), '--strategy', 'all_at_once');
+    // As late as possible: the gateway soon drops a frozen agent, and then sends it nothing.
     process.kill(unaware.agent.pid, 'SIGSTOP');
-    const id = await stack.create(CHAIN, stack.offer(CHAIN, next), '--strategy', 'all_at_once', '--start');
+    await stack.plane.hoodctl.does('rollout', 'start', id);
     await until('the node to be stopping', async () => begun.isClosing());
     await until('the command to be sent', async () =>
       (await rowOf(unaware))?.why.some(({ code }) => code === 'command_unacknowledged'),
