@@ -281,6 +281,14 @@ describe('UPGRADE', () => {
     expect(await readFile(kept, 'utf8')).toContain('panic');
   });
 
+  it('does not report the log of the previous version, which a person has put back, as that of the failed one', async () => {
+    const { handler } = await agent();
+    await handler.handle(command(Operation.UPGRADE));
+    Object.assign(host, { installed: OLD, process: null }).spawn();
+    await handler.handle(command(Operation.COMPENSATE));
+    expect(last()).toMatchObject({ outcome: Outcome.ROLLED_BACK, logTail: [] });
+  });
+
   it('that was undone is reported as rolled back, based on what runs, although a helper failed', async () => {
     host.behaviours.set(target, 'crashes');
     const { handler } = await agent(undefined, (method) => {

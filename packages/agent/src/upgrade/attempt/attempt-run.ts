@@ -179,12 +179,20 @@ async function lastWritten(
   return null;
 }
 
+/** A person has started the previous version during the health check, so the log ends with its lines. */
+async function wasPutBack({ runtime }: Component, { before, progress, operations }: AttemptRecord): Promise<boolean> {
+  if (operations.COMPENSATE === undefined || progress.installedChecksum === before.installedChecksum) return false;
+  const status = await runtime.status().catch(() => null);
+  return status?.state === 'running' && status.runningChecksum === before.installedChecksum;
+}
+
 /** Saves the failed version's log with the backup and in the result, before the undo starts another version. */
 async function keepLog({ log }: RunEnvironment, component: Component, record: AttemptRecord): Promise<void> {
   if (await keepHookWords(record, component)) return;
   const wasStarted = record.progress.steps.some(({ name, state }) => name === 'start_node' && state !== 'already_done');
   if (!wasStarted || record.logTail.length > 0) return;
   try {
+    if (await wasPutBack(component, record)) return;
     const lines = await component.runtime.logTail(EXIT_LOG_LINES);
     record.logTail = errorLines(lines, REPORTED_LOG_LINES).map((line) => line.slice(0, REPORTED_LINE_CHARACTERS));
     const dir = backupDirOf(component, record.attemptId);
