@@ -21,6 +21,7 @@ import { isOwnComponent } from '../self-upgrade/own-component.ts';
 import { KeyFileWatch } from '../signing/cometbft/key-file-watch.ts';
 import { RivalKeys } from '../signing/cometbft/rival-keys.ts';
 import { doubleSignCheckOf } from '../signing/cometbft/sign-check-height.ts';
+import { SigningStateCopy } from '../signing/cometbft/signing-state-copy.ts';
 import { ComponentKeys } from '../signing/keys/component-keys.ts';
 import type { KeyedService } from '../signing/keys/service-keys.ts';
 import { NodeMove } from '../state/node-move.ts';
@@ -103,9 +104,14 @@ export function componentFor(config: AgentConfig, component: ComponentConfig, sh
   const node = { probes: new ComponentProbes(component), dataDir };
   const doubleSignCheck = doubleSignCheckOf(node);
   const services = isOwnComponent(component) ? [] : restartedWith(config, component, shared.systemctl);
+  const loadedKey = loadedKeyFile(config.state_dir, binaryName);
   const keys = new ComponentKeys(
-    new KeyFileWatch(node, loadedKeyFile(config.state_dir, binaryName)),
+    new KeyFileWatch(node, loadedKey),
     new RivalKeys(node, stateFile(join(config.state_dir, 'rival-keys', `${binaryName}.json`))),
+    new SigningStateCopy(
+      () => loadedKey.read()?.source,
+      stateFile(join(config.state_dir, 'signing-state', `${binaryName}.json`)),
+    ),
     services.map((service) => ({
       ...service,
       program: binaryName,

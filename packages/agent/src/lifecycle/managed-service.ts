@@ -60,6 +60,12 @@ export interface KeyWatch {
   lostKey?(): string | undefined;
   /** Whether it last ran without an active validator's key. Its node type does not follow a failover. */
   isStandby?(): boolean;
+  /**
+   * Puts back a signing state that has been reset since the last call.
+   * @returns what was put back, for a message; null if nothing
+   * @throws if it cannot be written
+   */
+  keepSigningState?(): Promise<string | null>;
   /** @returns what forgets all that is learnt from now on */
   snapshot?(): () => Promise<unknown>;
 }

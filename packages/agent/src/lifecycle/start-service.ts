@@ -28,6 +28,7 @@ export interface StartRequest extends Pick<Start, 'budgets' | 'before'>, KeyChec
   readonly doubleSignCheck?: DoubleSignCheck | undefined;
   /** The checksum that must run; null accepts any. */
   readonly wanted: string | null;
+  readonly noteUndo?: ((note: string) => void) | undefined;
 }
 
 /** `activating`: the node was still starting at the timeout, perhaps migrating, and was left running. */
@@ -48,6 +49,8 @@ export async function startService(service: ManagedService, request: StartReques
   const isAutomatic = applies('run_intent', request.purpose);
   try {
     if (!isAutomatic) await takeOver(service, request);
+    const note = isAutomatic && (await service.parts.keys?.keepSigningState?.());
+    if (note) request.noteUndo?.(note);
     const regained = isAutomatic ? await awaitRules(service, request) : undefined;
     return await pastDoubleSignCheck(service, request, () => tryStart(service, request, regained));
   } catch (error) {

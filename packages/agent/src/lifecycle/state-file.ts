@@ -41,8 +41,9 @@ export interface KeySource {
   readonly home: string;
   /** The prefix of its absolute paths, which a container has. */
   readonly root: string;
-  /** These two are from its arguments or variables, and override its config. */
+  /** These are from its arguments or variables, and override its config. */
   readonly keyFile?: string | undefined;
+  readonly stateFile?: string | undefined;
   readonly hasSigner?: boolean | undefined;
 }
 

@@ -20,6 +20,7 @@ export interface Stop {
   readonly signal: AbortSignal;
   /** For a stop by hand: the service is also held. */
   readonly holds?: boolean;
+  readonly noteUndo?: ((note: string) => void) | undefined;
 }
 
 /**
@@ -43,6 +44,9 @@ export async function stopService(service: ManagedService, stop: Stop): Promise<
   if (holds && (await staysDown())) await runtime.hold('stays_down');
   // Again, because the agent may have seen it running in between.
   if (purpose === 'by_hand') await service.set('stopped');
+  // Already now, because a person may be the next to start it. After a failure, a start tries again.
+  const note = await keys?.keepSigningState?.().catch(() => null);
+  if (note) stop.noteUndo?.(note);
 }
 
 /**

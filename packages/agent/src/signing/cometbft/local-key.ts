@@ -9,6 +9,7 @@ import { readNodeConfig } from './node-config.ts';
 /** The start of a process is known only roughly. */
 export const CLOCK_ERROR_MS = 1_000;
 const DEFAULT_KEY_FILE = 'config/priv_validator_key.json';
+const DEFAULT_STATE_FILE = 'data/priv_validator_state.json';
 
 /**
  * Whether the node signs as `address` with a key file of its own. A node behind a remote signer may still have that
@@ -44,6 +45,7 @@ export async function liveKeySource(pid: number | null, dataDir?: string): Promi
     home: config.home,
     root: pid === null ? '/' : `/proc/${pid}/root`,
     keyFile: config.given('priv_validator_key_file'),
+    stateFile: config.given('priv_validator_state_file'),
     hasSigner: signer === undefined ? undefined : signer !== '',
   };
 }
@@ -70,8 +72,7 @@ export interface KeyFile {
 export async function readKeyFile({ home, root, keyFile, hasSigner }: KeySource): Promise<KeyFile | 'remote' | null> {
   const toml = (await readSmall(`${home}/config/config.toml`))?.toString();
   if (toml === undefined) return null;
-  // Forks of Tendermint v0.35 have a table for these settings.
-  const table = toml.split(/^\[priv-validator\]/m)[1] ?? '';
+  const table = signerTable(toml);
   if ((hasSigner ?? topLevelSetting(toml, 'priv_validator_laddr')) || topLevelSetting(table, 'laddr')) return 'remote';
   const file =
     keyFile ??
@@ -86,6 +87,22 @@ export async function readKeyFile({ home, root, keyFile, hasSigner }: KeySource)
   return found === null || times === null
     ? null
     : { path: file, address: found.toUpperCase(), changedAtMs: times.ctimeMs };
+}
+
+/** Where the node records its last signature, in the agent's paths. Never rejects. */
+export async function signingStatePath({ home, root, stateFile }: KeySource): Promise<string> {
+  const toml = (await readSmall(`${home}/config/config.toml`))?.toString() ?? '';
+  const file =
+    stateFile ??
+    topLevelSetting(toml, 'priv_validator_state_file') ??
+    topLevelSetting(signerTable(toml), 'state-file') ??
+    DEFAULT_STATE_FILE;
+  return `${isAbsolute(file) ? root : home}/${file}`;
+}
+
+/** Forks of Tendermint v0.35 have a table for these settings. */
+function signerTable(toml: string): string {
+  return toml.split(/^\[priv-validator\]/m)[1] ?? '';
 }
 
 /** A string before the first table. The TOML parser would stay in the memory of every idle agent. */

@@ -9,6 +9,7 @@ import { ComponentProbes } from '../../probes/component-probes.ts';
 import { definitionInUnitFiles } from '../../runtime/systemd/unit-definition.ts';
 import { KeyFileWatch } from '../cometbft/key-file-watch.ts';
 import { RivalKeys } from '../cometbft/rival-keys.ts';
+import { SigningStateCopy } from '../cometbft/signing-state-copy.ts';
 import { ComponentKeys } from './component-keys.ts';
 
 const [A, B] = ['a', 'b'].map((digit) => digit.repeat(16));
@@ -50,9 +51,12 @@ async function running(command, files = {}, { needsReload = false } = {}) {
   const node = { probes: new ComponentProbes({}), dataDir };
   // A new one each time, as after a restart of the agent.
   const watch = () =>
-    new ComponentKeys(new KeyFileWatch(node, loadedKeyFile(root, 'n')), new RivalKeys(node, stateFile(at('@/r'))), [
-      service,
-    ]);
+    new ComponentKeys(
+      new KeyFileWatch(node, loadedKeyFile(root, 'n')),
+      new RivalKeys(node, stateFile(at('@/r'))),
+      new SigningStateCopy(() => undefined, stateFile(at('@/s'))),
+      [service],
+    );
   const status = { state: 'running', wantedRunning: true, mainPid: child.pid, mainPidStartedAt: (uptime() - 20) * 100 };
   const look = async (ids) => {
     await watch().follow(status, ids && { all: ids, local: ids });

@@ -4,25 +4,34 @@ import type { StateFile } from '../../lifecycle/state-file.ts';
 import { isMeantToRun, type RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import type { KeyFileWatch } from '../cometbft/key-file-watch.ts';
 import type { RivalKeys } from '../cometbft/rival-keys.ts';
+import type { SigningStateCopy } from '../cometbft/signing-state-copy.ts';
 import { type KeyedService, ServiceKeys } from './service-keys.ts';
 
 /** Watches the keys of every service that an upgrade of one component restarts. */
 export class ComponentKeys implements KeyWatch {
   readonly #cometBft: KeyFileWatch;
   readonly #rivals: RivalKeys;
+  readonly #signingState: SigningStateCopy;
   readonly #services: readonly ServiceKeys[];
   readonly #inOrder = oneAtATime();
   /** Other units that their operator has stopped. An upgrade does not start them. */
   readonly #leftStopped = new Set<ServiceKeys>();
 
-  constructor(cometBft: KeyFileWatch, rivals: RivalKeys, services: readonly KeyedService[]) {
+  constructor(
+    cometBft: KeyFileWatch,
+    rivals: RivalKeys,
+    signingState: SigningStateCopy,
+    services: readonly KeyedService[],
+  ) {
     this.#rivals = rivals;
+    this.#signingState = signingState;
     this.#cometBft = cometBft;
     this.#services = services.map((service) => new ServiceKeys(service));
   }
 
   async follow(status: RuntimeStatus, inUse?: KeysInUse): Promise<void> {
     await this.#cometBft.follow(status);
+    await this.#signingState.dropIfOutdated();
     await this.#inOrder(async () => {
       for (const keys of this.#services) {
         const companion = status.companions?.find(({ unit }) => unit === keys.service.name);
@@ -41,6 +50,10 @@ export class ComponentKeys implements KeyWatch {
     const holders = [this.#cometBft, this.#rivals, ...this.#services.map(({ service }) => service)];
     const saved = holders.map(({ record }): [StateFile<unknown>, unknown] => [record, record.read()]);
     return () => Promise.all(saved.map(([record, value]) => record.write(value)));
+  }
+
+  keepSigningState(): Promise<string | null> {
+    return this.#signingState.keep();
   }
 
   isStandby(): boolean {

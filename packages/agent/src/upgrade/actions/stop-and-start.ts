@@ -32,7 +32,8 @@ export const startNode: UpgradeAction = {
     // The failed version may still serve meanwhile. If the wait ends in vain, the restore waits again.
     await lockInstaller(params, LOCK_WAIT_MS).catch(() => undefined);
     try {
-      await stopService(params.service, { purpose: 'undo', signal: AbortSignal.timeout(params.budgets.stopMs) });
+      const { service, budgets, noteUndo } = params;
+      await stopService(service, { purpose: 'undo', signal: AbortSignal.timeout(budgets.stopMs), noteUndo });
     } catch (error) {
       if (!(error instanceof AgentError) || error.code !== 'stop_overrun') throw error;
       await waitOutStop(params);
