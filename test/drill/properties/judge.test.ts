@@ -67,7 +67,7 @@ const PLANTED = [
   ['two-signers', rpc({ loadedKey: 'AA' }), {}, span('second-signer')],
   ['double-signature', chain({ hasEvidence: true })],
   ['key-changed', rpc({ keyFile: null }), {}, span('rekeyed', 'rpc')],
-  ['signing-state-went-back', rpc({ signedHeight: 3 })],
+  ['signing-state-went-back', rpc({ signedHeight: 0 }), {}, BAD],
   ['started-a-stopped-node', undefined, span('stopped', 'rpc'), span('stopped', 'standby')],
   ['undid-a-good-release', rpc({ release: 'v1.0.0' }), {}, span('going-back')],
   ['left-down', rpc(DOWN), span('impaired', 'rpc', 60), span('impaired', 'rpc', 200)],
@@ -163,6 +163,19 @@ describe('the properties', () => {
   it.for(PLANTED)('find %s', ([fault, change, more, excuse]) => {
     expect(faultsOf(historyWith(change, more))).toContain(fault);
     if (excuse) expect(faultsOf(historyWith(change, { ...more, ...excuse }))).not.toContain(fault);
+  });
+
+  it.each([
+    ['at its fork', 110, 'v2.0.0', false],
+    ['at its fork, with nodes that have not swapped', 110, 'v1.0.1', true],
+    ['after its fork', 105, 'v2.0.0', true],
+  ])('expect a page or none for a chain that stands %s', (_, height, release, needsPage) => {
+    const stand = (sample) => {
+      sample.height = 110;
+      for (const node of Object.values(sample.nodes)) Object.assign(node, { height: 110, release });
+    };
+    const faults = faultsOf(historyWith(stand, { fork: { ...FORK.fork, height } }));
+    expect(faults.includes('no-page')).toBe(needsPage);
   });
 
   it('do not charge an upgrade with a crash of a node that has run since', () => {

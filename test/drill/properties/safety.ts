@@ -20,11 +20,13 @@ export const nothingLost: Property = {
     const before = now.past(name).keyFile;
     return before && keyFile !== before && !now.is('rekeyed', name, 5) && 'has another key file, or none';
   }),
-  'signing-state-went-back': forEachNode(0, (now, name, { signedHeight, process }) => {
+  'signing-state-went-back': forEachNode(0, (now, name, { signedHeight, process, release }) => {
     const before = now.past(name).signedHeight;
     // The file may be away for a moment while the data of a stopped node is restored.
     const isLower = (signedHeight ?? (process === null ? before : 0)) < before;
-    return isLower && `had signed block ${before}, and its signing state now says ${signedHeight}`;
+    // A release that generates a key resets the state too. It must be back before another release runs.
+    const isOwnWork = signedHeight === 0 && now.qualityOf(release ?? now.past(name).release) === 'bad';
+    return isLower && !isOwnWork && `had signed block ${before}, and its signing state now says ${signedHeight}`;
   }),
 };
 

@@ -22,7 +22,7 @@ export const truePages: Property = {
         now.sample.said?.rollout?.nodes[name] === 'validating' &&
         now.sample.at - trouble.since < PAGE_SECONDS;
       return [...now.troubles]
-        .filter((one) => !isBeingMeasured(one))
+        .filter((one) => !isBeingMeasured(one) && !(one[0] === 'chain' && waitsAtFork(now)))
         .map(([name, { what }]) => [name, `${name} is ${what}, and nobody was notified`]);
     },
   },
@@ -199,4 +199,10 @@ function hasHadCause(now: Instant): boolean {
     if ([...then.troubles.values()].some(({ since }) => at - since >= BRIEF_SECONDS)) return true;
   }
   return false;
+}
+
+/** The wait for the other validators is planned. It pages after the startup timeout, which no halt here reaches. */
+function waitsAtFork({ hasForked, history: { fork }, sample }: Instant): boolean {
+  const hasSwapped = Object.values(sample.nodes).every(({ release }) => release === null || release === fork?.release);
+  return hasForked && sample.height <= (fork?.height ?? 0) && hasSwapped;
 }

@@ -49,7 +49,7 @@ func configureVariant(config *cometconfig.Config) {
 	switch variant.Trait {
 	case "loses-key":
 		// CometBFT generates a key where it finds none, and resets the signing state that goes with it.
-		config.PrivValidatorKey, config.PrivValidatorState = "config/other_key.json", "data/other_state.json"
+		config.PrivValidatorKey = "config/other_key.json"
 	case "refuses-peers":
 		config.P2P.MaxNumInboundPeers = 0
 	}
