@@ -52,6 +52,8 @@ export interface Evaluation extends ComponentEvaluation {
   readonly signs?: boolean | null;
   /** Depends on earlier heartbeats, and is added later. */
   readonly signing?: Signing;
+  /** By how much its newest block is older than usual; absent if that is little or unknown. */
+  readonly head_delay_ms?: number;
 }
 
 const UNKNOWN = { application_health: 'unknown', sync_status: 'unknown', height: null, ready: null } as const;

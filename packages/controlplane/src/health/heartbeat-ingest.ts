@@ -183,7 +183,12 @@ function judgeOne(
   const maxLag = chain?.health.reference?.max_lag_blocks;
   const lagging =
     seen.sync_status === 'synced' && isLagging(lagOf({ ...seen, behind }, bestHeight) ?? 0, blockIntervalMs, maxLag);
-  const judged = { ...evaluation, ...(signing && { signing }), ...(lagging && { lagging, behind }) };
+  const judged = {
+    ...evaluation,
+    ...(signing && { signing }),
+    ...(lagging && { lagging, behind }),
+    ...(delayMs > 0 && { head_delay_ms: delayMs }),
+  };
   // Only a reference that still answers can show that the whole chain has halted at the node's height.
   const isAtHead = (node.reference?.height ?? -2) >= (own.height ?? 0) - 1 && seen.error === undefined;
   node.applyEvaluation(asShown(judged, isStuck && !isAtHead), heartbeat.clockSkewMs);

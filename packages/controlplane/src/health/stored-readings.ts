@@ -77,6 +77,7 @@ export function toReading({ received_at, session_id, report, judged, lag = null 
     nodeHeight: judged.height ?? null,
     lagging: judged.lagging ?? false,
     lag,
+    ...(judged.head_delay_ms && { headDelayMs: judged.head_delay_ms }),
     ready: own.ready ?? null,
     probeError: own.error ?? null,
     referenceHeight: report.reference_height === undefined ? null : Number(report.reference_height),

@@ -26,6 +26,8 @@ export interface HealthReading {
   readonly lagging?: boolean;
   /** How many blocks its node was behind when the heartbeat arrived; null or omitted if unknown. */
   readonly lag?: number | null;
+  /** By how much its node's newest block is older than usual; omitted if that is little or unknown. */
+  readonly headDelayMs?: number;
   /** Whether `ready_expression` holds; null when the chain has none or its metrics are missing. */
   readonly ready: boolean | null;
   /** Why the health or the height is unknown: a timeout, a status, a size, a missing series. */

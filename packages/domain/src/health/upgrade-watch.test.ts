@@ -50,6 +50,23 @@ test.each([
   ['..h......uuuuuuu', 'regressed health_regressed'],
 ])('heartbeats %s are %s', (letters, expected) => expect(watch(letters)).toBe(expected));
 
+test.each([
+  ['applies ever older blocks', (beat) => [beat, 4 * beat], 'regressed fell_behind'],
+  ['gains on its chain', (beat) => [9 * beat, -4 * beat], 'well'],
+  ['keeps pace', (beat) => [beat, 4 * (beat % 2)], 'well'],
+  ['waits for peers, or for its chain', (beat) => [0, 10 * beat], 'well'],
+  ['gets one block after a long wait', (beat) => [Number(beat > 9), 10 * beat], 'well'],
+])('a node that has not caught up since its upgrade, and %s', (_, progress, expected) => {
+  for (const behind of [SHOWN.b, { ...SHOWN.l, syncStatus: 'synced' }]) {
+    const readings = Array.from({ length: 12 }, (_, beat) => {
+      const [blocks, seconds] = progress(beat);
+      const running = { active: true, mainPid: 1, applicationHealth: 'ok', ready: null, ...behind };
+      return { ...running, height: 5 + blocks, headDelayMs: (90 + seconds) * 1000, receivedAt: (beat + 1) * 10_000 };
+    });
+    expect(watch('', { readings, now: 120_000 })).toBe(expected);
+  }
+});
+
 test('one crash is a regression, and lag that unchanged nodes share is not', () => {
   expect(watch('....', { crashed: ['noded'] })).toBe('regressed crashed_after_check');
   expect(watch('..bbbbbbb', { shared: ['lag'] })).toBe('well');

@@ -3,7 +3,7 @@ import { isSigningFault } from '../signing/signing-status.ts';
 import { newRestarts } from './failed-criteria.ts';
 import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
-import { missesMore, silencesValidator } from './worse-than-others.ts';
+import { appliesOlderBlocks, missesMore, silencesValidator } from './worse-than-others.ts';
 
 /** How long a node is watched after its health check, unless its profile says otherwise. */
 export const DEFAULT_WATCH_SECONDS = 3_600;
@@ -41,8 +41,9 @@ export type WatchVerdict =
 /** Whether a node that passed its health check is still as good as before its upgrade. One crash is enough. */
 export function watchUpgrade(input: WatchInput): WatchVerdict {
   const readings = input.readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
-  const verdict = bySymptoms(readings, input);
-  return verdict.kind === 'regressed' && beganByHand(readings, input) ? { kind: 'changed_by_hand' } : verdict;
+  const sorted = { ...input, readings };
+  const verdict = bySymptoms(readings, sorted);
+  return verdict.kind === 'regressed' && beganByHand(readings, sorted) ? { kind: 'changed_by_hand' } : verdict;
 }
 
 /** Lost signing and lag take some heartbeats to show. */
@@ -101,14 +102,15 @@ const FINDERS: Readonly<Record<Trouble, (reading: HealthReading, input: WatchInp
       ? reason('stopped_signing', { cause: signing?.cause ?? `it is ${signing?.status}` })
       : null;
   },
-  lag: ({ syncStatus, lagging, height, receivedAt, mainPid }, { baseline, readings }) => {
+  lag: (reading, { baseline, readings }) => {
+    const { syncStatus, lagging, height, receivedAt, mainPid } = reading;
     if (syncStatus === 'stalled')
       return baseline?.heightGrowing ? reason('sync_stalled', { height: height ?? 'unknown' }) : null;
-    // A process that has not caught up since its start has a longer timeout.
-    const wasSynced = readings.some(
-      (one) => one.receivedAt < receivedAt && one.mainPid === mainPid && one.syncStatus === 'synced' && !one.lagging,
-    );
-    return (syncStatus === 'syncing' || lagging) && wasSynced && baseline?.synced ? reason('fell_behind') : null;
+    if (!baseline?.synced || (syncStatus !== 'syncing' && !lagging)) return null;
+    const earlier = readings.filter((one) => one.receivedAt < receivedAt && one.mainPid === mainPid);
+    // A process that has not caught up since its start has a longer timeout, unless it is too slow ever to do so.
+    const wasSynced = earlier.some((one) => one.syncStatus === 'synced' && !one.lagging);
+    return wasSynced || appliesOlderBlocks(reading, earlier) ? reason('fell_behind') : null;
   },
   health: (reading, input) => {
     const failing = WATCHED.find((name) => CRITERIA[name].fails(reading, input));

@@ -82,7 +82,6 @@ export function lostGround(
 ): Suspicion | null {
   const intervalMs = chain.blockIntervalMs ?? baseline?.blockIntervalMs;
   if (!intervalMs || !baseline?.synced) return null;
-  const heightOf = (one?: HealthReading): number => one?.nodeHeight ?? one?.height ?? Number.NaN;
   const isNotable = (blocks: number): boolean => blocks > NOTABLE_LAG.blocks && blocks * intervalMs >= NOTABLE_LAG.ms;
   const isSlow = (one: HealthReading): boolean => {
     const [first, middle] = [SLOW_MS, SLOW_MS / 2].map((ms) =>
@@ -97,6 +96,19 @@ export function lostGround(
     (one) => one.lag && isNotable(one.lag) && heightOf(one) + one.lag > since && isSlow(one),
   );
   return wasSlow ? { reason: reason('lost_ground'), isCertain: false } : null;
+}
+
+/** Whether a node keeps applying blocks, and they are ever older. That needs no other node, and after a fork there is none. */
+export function appliesOlderBlocks(last: HealthReading, earlier: readonly HealthReading[]): boolean {
+  const [first, middle] = [STALL_TOLERANCE_MS, STALL_TOLERANCE_MS / 2].map((ms) =>
+    earlier.findLast(({ receivedAt }) => receivedAt <= last.receivedAt - ms),
+  );
+  const lostMs = (last.headDelayMs ?? 0) - (first?.headDelayMs ?? Number.POSITIVE_INFINITY);
+  return heightOf(first) < heightOf(middle) && heightOf(middle) < heightOf(last) && lostMs >= NOTABLE_LAG.ms;
+}
+
+function heightOf(one?: HealthReading): number {
+  return one?.nodeHeight ?? one?.height ?? Number.NaN;
 }
 
 /** A node that stood still while it looked for peers has lost ground too, but not because it is slow. */

@@ -66,6 +66,8 @@ it("reports by how much its newest block has aged, whatever the error of the hos
     return Math.round(((await read('S')).headDelaySeconds ?? 0) / 60);
   };
   expect([await delayAt(60), await delayAt(63), await delayAt(60)]).toEqual([0, 3, 0]);
+  node.catchingUp = true;
+  expect(await delayAt(65)).toBe(5);
 });
 
 it('reports what the chain recorded, however the blocks fall between readings', async () => {

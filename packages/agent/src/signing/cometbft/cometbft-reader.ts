@@ -99,7 +99,7 @@ class CometbftReader implements SigningReader {
       ...(isLocal !== null && { localKeys: isLocal ? [address] : [] }),
     };
     // Its validator set and its application's state are those of the past.
-    if (status.catchingUp) return identity;
+    if (status.catchingUp) return { ...identity, ...this.#headDelay(Date.now() - status.blockTimeMs) };
     const at = Date.now();
     validator.approach = approachAfter(validator.approach, { at, height: latest, blockTimeMs: status.blockTimeMs });
     const failed = (error: unknown): SigningReading => ({ error: describeError(error).message });
