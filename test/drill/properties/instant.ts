@@ -19,6 +19,8 @@ interface Past {
   readonly keyFile: string | null;
   readonly signedHeight: number;
   readonly restartedAt: number;
+  /** The chain's height at the first vote since this process began; null before that. */
+  readonly firstVote: number | null;
   readonly wasCalledReady: boolean;
   /** It has run since the rollout said that leaving it stopped had cost nothing. */
   readonly ranUnharmed: boolean;
@@ -30,6 +32,7 @@ const NO_PAST: Past = {
   keyFile: null,
   signedHeight: 0,
   restartedAt: Number.NEGATIVE_INFINITY,
+  firstVote: null,
   wasCalledReady: false,
   ranUnharmed: false,
 };
@@ -100,6 +103,13 @@ export class Instant {
     return this.history.deeds.filter(({ at }) => at > (this.previous?.sample.at ?? 0) && at <= this.sample.at);
   }
 
+  /** Its trouble, apart from the blocks that were missed before its first vote, as in a failover. */
+  presentTrouble(name: string): Trouble['what'] | undefined {
+    const [what, { firstVote }, { height, votes }] = [this.troubles.get(name)?.what, this.past(name), this.sample];
+    if (what !== 'missing blocks' || firstVote === null) return what;
+    return missesMany(votes.slice(firstVote - height - 1)) ? what : undefined;
+  }
+
   /** From here on, the old release cannot run. */
   get hasForked(): boolean {
     return this.history.fork !== undefined && this.sample.height >= this.history.fork.height - 1;
@@ -117,6 +127,9 @@ export class Instant {
       keyFile: node.keyFile ?? past.keyFile,
       signedHeight: Math.max(node.signedHeight ?? 0, past.signedHeight),
       restartedAt: !isSameRelease ? NO_PAST.restartedAt : hasRestarted ? at : past.restartedAt,
+      firstVote: hasRestarted
+        ? null
+        : (past.firstVote ?? (this.sample.votes.endsWith('.') ? this.sample.height : null)),
       ranUnharmed: said === null ? past.ranUnharmed : isUnharmed && (past.ranUnharmed || node.height !== null),
       wasCalledReady:
         past.wasCalledReady ||
@@ -131,9 +144,13 @@ export class Instant {
     // On any other release, a restart is the operator's or the agent's.
     const mayCrash = this.history.crashing?.includes(release ?? '');
     if (mayCrash && at - restartedAt < CRASH_MEMORY_SECONDS) return 'crashing';
-    const isMissing = votes.replaceAll('.', '').length >= MISSED_BLOCKS && !this.troubles.has('chain');
+    const isMissing = missesMany(votes) && !this.troubles.has('chain');
     return isMissing && node.keyFile?.startsWith(this.history.validatorKey) ? 'missing blocks' : null;
   }
+}
+
+function missesMany(votes: string): boolean {
+  return votes.replaceAll('.', '').length >= MISSED_BLOCKS;
 }
 
 export function instantsOf(history: History): Instant[] {

@@ -178,6 +178,20 @@ describe('the properties', () => {
     expect(faults.includes('no-page')).toBe(needsPage);
   });
 
+  it.each([
+    ['only before its first vote', () => false, false],
+    ['after it too', (block) => block % 10 < 5, true],
+  ])('judge a restarted validator that misses blocks %s', (_, misses, isFault) => {
+    const change = (sample) => {
+      // A block every six seconds keeps an outage among the last votes for two minutes.
+      sample.height = 110 + Math.floor((sample.at - 20) / 6);
+      const blocks = Array.from({ length: 20 }, (_, index) => sample.height - 19 + index);
+      sample.votes = blocks.map((block) => (block <= 110 || misses(block) ? 'x' : '.')).join('');
+      sample.nodes.validator.process = '2';
+    };
+    expect(faultsOf(historyWith(change)).includes('called-healthy')).toBe(isFault);
+  });
+
   it('do not charge an upgrade with a crash of a node that has run since', () => {
     const change = (sample) => {
       rollout({ unharmed: ['rpc'] })(sample);

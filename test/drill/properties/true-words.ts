@@ -5,9 +5,9 @@ import { type Finding, forEachNode, NOTICE_SECONDS, PAGE_SECONDS, type Property,
 const aboutNodes = (wrong: Parameters<typeof forEachNode>[1]) => whileHeard(forEachNode(NOTICE_SECONDS, wrong));
 
 export const trueWords: Property = {
-  'called-healthy': aboutNodes(({ sample, troubles }, name) => {
-    const what = troubles.get(name)?.what;
-    return what && sample.said?.nodes[name]?.state === 'healthy' && `is ${what}, and is shown as healthy`;
+  'called-healthy': aboutNodes((now, name) => {
+    const what = now.presentTrouble(name);
+    return what && now.sample.said?.nodes[name]?.state === 'healthy' && `is ${what}, and is shown as healthy`;
   }),
   'called-unwell': aboutNodes((now, name) => {
     const state = now.sample.said?.nodes[name]?.state ?? '';
@@ -147,7 +147,7 @@ export const trueWords: Property = {
 
 function badlyOffAs(status: string): Parameters<typeof forEachNode>[1] {
   return (now, name) => {
-    const [rollout, what, { release }] = [now.sample.said?.rollout, now.troubles.get(name)?.what, now.past(name)];
+    const [rollout, what, { release }] = [now.sample.said?.rollout, now.presentTrouble(name), now.past(name)];
     const hasPassed = rollout?.version === release && rollout?.nodes[name] === status;
     return (
       hasPassed &&
