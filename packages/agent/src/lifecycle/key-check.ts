@@ -82,6 +82,15 @@ export async function confirmNoTakeover(
   return answer === 'free';
 }
 
+/** Whether a node cannot be a second signer. For one that may sign, only the control plane's word counts. */
+export async function isKeyUnused(service: ManagedService): Promise<boolean> {
+  const { keys } = service.parts;
+  const maySign = service.isValidator || (!keys?.isStandby?.() && Boolean((await keys?.nextKeys())?.length));
+  if (!maySign || (await askAboutKey(service, BY_HAND_MS, () => undefined)) === 'free') return true;
+  await endKeyCheck(service);
+  return false;
+}
+
 async function askAboutKey(
   service: ManagedService,
   waitMs: number,

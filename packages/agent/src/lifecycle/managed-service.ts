@@ -151,6 +151,16 @@ export class ManagedService {
     await this.parts.intent.write({ ...(await this.stored()), isFenced: isFenced || undefined });
   }
 
+  /** Until when the agent starts it again after a crash; undefined if it does not now. */
+  get restartsUntilMs(): number | undefined {
+    const untilMs = this.parts.intent.read()?.restartsUntilMs;
+    return untilMs !== undefined && this.parts.now() < untilMs ? untilMs : undefined;
+  }
+
+  async restartUntil(restartsUntilMs: number | undefined): Promise<void> {
+    await this.parts.intent.write({ ...(await this.stored()), restartsUntilMs });
+  }
+
   /** The control plane repeats a ban for as long as it holds, so this only matters while it cannot be reached. */
   async forgetBan(): Promise<void> {
     const { rules, binaryName } = this.parts;

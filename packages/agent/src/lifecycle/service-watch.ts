@@ -5,6 +5,7 @@ import { oneAtATime, pause, untilTick } from '../host/timers.ts';
 import { checkBootStart, StopFailed } from './boot-start.ts';
 import { followService } from './keep-down.ts';
 import type { ManagedService, WatchDuring } from './managed-service.ts';
+import { CrashRestarts } from './start-again.ts';
 import { rulesFile } from './state-file.ts';
 
 /** How long after the agent's start a validator's start waits for the control plane. */
@@ -89,9 +90,17 @@ export class ServiceWatch {
   }
 
   /** Runs until the signal aborts. Call `checkBoot` first. */
-  async follow({ parts }: ManagedService, inTurn: InTurn, signal: AbortSignal): Promise<void> {
-    do await this.#poll(parts.binaryName, inTurn, signal);
-    while (await pause(untilTick(POLL_MS), signal, { ref: false }));
+  async follow(service: ManagedService, inTurn: InTurn, signal: AbortSignal): Promise<void> {
+    const [component, restarts] = [service.parts.binaryName, new CrashRestarts()];
+    const restart = async (): Promise<void> => {
+      if (!signal.aborted && (await restarts.follow(service)))
+        this.#log.warn({ component }, 'started a crashed node again, because its previous version cannot run');
+    };
+    do {
+      await this.#poll(component, inTurn, signal);
+      if (service.restartsUntilMs !== undefined)
+        await inTurn(restart).catch((err: unknown) => this.#log.warn({ err, component }, 'could not restart the node'));
+    } while (await pause(untilTick(POLL_MS), signal, { ref: false }));
   }
 
   /** `follow` waits for its turn, and a failover must not go unnoticed for as long as a download takes. */

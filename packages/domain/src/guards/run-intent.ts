@@ -24,6 +24,8 @@ export interface RunIntent {
   readonly startedAtMs?: number | undefined;
   /** When the agent began to stop it after a start at boot, which may have signed. It lasts as long as `state`. */
   readonly stoppedAtBootMs?: number | undefined;
+  /** Until then the agent starts it again after a crash, because an undo could not. Any stop ends that. */
+  readonly restartsUntilMs?: number | undefined;
 }
 
 /** What the service manager shows. */
@@ -60,7 +62,9 @@ export function whyDown({ state, detail = '', wasEnabled, isFenced }: Omit<RunIn
 }
 
 export function withState(intent: RunIntent, state: RunState, nowMs: number, detail?: string): RunIntent {
-  return state === intent.state ? intent : { ...intent, state, detail, sinceMs: nowMs, stoppedAtBootMs: undefined };
+  if (state === intent.state) return intent;
+  const restartsUntilMs = state === 'run' ? intent.restartsUntilMs : undefined;
+  return { ...intent, state, detail, sinceMs: nowMs, stoppedAtBootMs: undefined, restartsUntilMs };
 }
 
 /** The intent after a look at the service, which is how stops and starts by any other tool are noticed. */

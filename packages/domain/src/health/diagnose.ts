@@ -7,7 +7,7 @@ import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress, standstillMs, stoodStillLately } from './height-progress.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, startupDeadline } from './startup.ts';
-import type { Evidence } from './undo-rule.ts';
+import { type Evidence, isOneWay } from './undo-rule.ts';
 
 export interface Diagnosis {
   readonly evidence: Evidence;
@@ -35,6 +35,8 @@ const STANDSTILL: readonly ReasonCode[] = ['sync_stalled', 'stopped_signing'];
 const EXCUSABLE = [...SETTLING, ...CONSEQUENCES, ...STANDSTILL];
 /** On a slower chain, waiting to see whether it has halted would keep a bad release for too long. */
 const HALT_SHOWS_MS = 120_000;
+/** Longer than the agent's longest back-off together with its wait for the confirmation of a key. */
+const RESTART_MS = 60_000;
 
 function shows({ symptoms }: Observation, ...codes: readonly ReasonCode[]): boolean {
   return symptoms.some(({ code }) => codes.includes(code));
@@ -49,9 +51,8 @@ export function diagnose(seen: Observation, input: HealthInput): Diagnosis {
     return { evidence: 'inconclusive', until: graceEnd(last?.receivedAt ?? 0, input), reasons: silent };
   }
   if (shows(seen, 'keys_added')) return { evidence: 'key_gained' };
-  if (crashOf(readings, input)) {
-    return hasMainProcess(last) || input.policy.oneWayData === 'sibling' ? WORSE : { evidence: 'exited' };
-  }
+  const crash = crashOf(readings, input);
+  if (crash) return afterCrash(crash, readings, last, input);
   if (shows(seen, 'keys_changed', 'network_changed')) return WORSE;
   // From outside, a start that hangs looks like one that loads a large database.
   if (shows(seen, 'startup_timed_out')) return { evidence: 'progressing' };
@@ -62,6 +63,19 @@ export function diagnose(seen: Observation, input: HealthInput): Diagnosis {
   if (seen.symptoms.some(({ code }) => !EXCUSABLE.includes(code))) return WORSE;
   const diagnosis = byProgress(seen, last, until, input);
   return diagnosis.evidence === 'worse' ? unlessCutOff(diagnosis, seen, until, input) : diagnosis;
+}
+
+/** Where an undo would leave the node down, its service manager or its agent first gets the time to start it again. */
+function afterCrash(
+  { code }: Reason,
+  readings: readonly HealthReading[],
+  last: HealthReading,
+  { now, policy }: HealthInput,
+): Diagnosis {
+  if (hasMainProcess(last)) return WORSE;
+  const until = (readings[readings.findLastIndex(hasMainProcess) + 1] ?? last).receivedAt + RESTART_MS;
+  if (code === 'no_main_process' && isOneWay(policy) && now < until) return { evidence: 'inconclusive', until };
+  return policy.oneWayData === 'sibling' ? WORSE : { evidence: 'exited' };
 }
 
 /** A host that has lost the control plane may have lost its peers too, and so may a node whose sentries were away. */

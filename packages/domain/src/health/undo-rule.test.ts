@@ -195,6 +195,20 @@ test('an exit fails a node whose old version cannot run, unless the undo would s
   expect(outcome(check({ after: EXITED, policy: { oneWayData: 'sibling' } }, 100))).toBe('stalled no_main_process');
 });
 
+test.each([{ kind: 'fork' }, { oneWayData: 'own' }])(
+  'a node has most of a minute to be started again: %o',
+  (policy) => {
+    const downFor = (from, length) => (at) =>
+      at < from ? {} : at < from + length ? { ...EXITED.reading, height: null } : { mainPid: 999 };
+    const passes = (from, length) => {
+      const { verdict, stalledAt } = check({ after: { readingAt: downFor(from, length) }, policy });
+      return verdict.kind === 'healthy' && stalledAt === null;
+    };
+    fc.assert(fc.property(between(0, 50), between(1, 55), passes), RUNS);
+    expect(check({ after: { readingAt: downFor(20, 1e9) }, policy })).toMatchObject({ at: 81, stalledAt: null });
+  },
+);
+
 test('the check of a rollback fails past its time, since that stops nothing and the other nodes are waiting', () => {
   expect(check({ after: { startsIn: 1e9 }, policy: { isRollback: true } }).verdict.kind).toBe('failed');
 });

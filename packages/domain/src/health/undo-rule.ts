@@ -5,7 +5,7 @@ type Response = 'undo' | 'wait' | 'page';
 
 /** An undo is another restart, and the end of the node if its old version cannot run. So it must be able to help. */
 const RESPONSES = {
-  /** It has crashed and is down, so an undo stops nothing. */
+  /** It has crashed and stays down, so an undo stops nothing. */
   exited: { canRun: 'undo', cannotRun: 'undo' },
   /** A second signer costs more than any downtime. */
   key_gained: { canRun: 'undo', cannotRun: 'undo' },
@@ -20,11 +20,15 @@ const RESPONSES = {
 /** What the symptoms of a node say about its new version. */
 export type Evidence = keyof typeof RESPONSES;
 
-export function responseTo(
-  evidence: Evidence,
-  { kind, oneWayData }: Pick<HealthPolicy, 'kind' | 'oneWayData'>,
-): Response {
-  return RESPONSES[evidence][kind === 'fork' || oneWayData !== undefined ? 'cannotRun' : 'canRun'];
+type Upgrade = Pick<HealthPolicy, 'kind' | 'oneWayData'>;
+
+/** Whether the old version cannot run after the new one. */
+export function isOneWay({ kind, oneWayData }: Upgrade): boolean {
+  return kind === 'fork' || oneWayData !== undefined;
+}
+
+export function responseTo(evidence: Evidence, upgrade: Upgrade): Response {
+  return RESPONSES[evidence][isOneWay(upgrade) ? 'cannotRun' : 'canRun'];
 }
 
 /** Why the old version cannot run once the new one has; null if it can. */

@@ -1,4 +1,5 @@
 import { AgentError } from '../../errors/agent-error.ts';
+import { startNewRelease } from '../../lifecycle/start-again.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
 import { requireRestartable, stopService, whyStaysDown } from '../../lifecycle/stop-service.ts';
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
@@ -20,7 +21,10 @@ export const startNode: UpgradeAction = {
   execute: async (params) => {
     const mayHaveRun = await wasInterruptedAfterLaunch(params);
     // A node that is still activating goes on to the health check, which knows how long its migration may take.
-    const result = await startService(params.service, { ...params, wanted: requireWantedChecksum(params) });
+    const request = { ...params, wanted: requireWantedChecksum(params) };
+    // An unreadable checkpoint must not undo a good start.
+    const isOneWay = async (): Promise<boolean> => (await params.isOneWay?.().catch(() => true)) === true;
+    const result = await startNewRelease(params.service, request, isOneWay);
     params.learn({
       wasStarted: result !== 'left_down' || mayHaveRun,
       rewrittenConfigs: await rewrittenConfigs(params),

@@ -198,6 +198,8 @@ export class AttemptOperations {
       if (reported !== null) return reported;
     }
     await order.component.runtime.confirm(backupDirOf(order.component, record.attemptId), order.armed?.checksum);
+    const service = serviceOf(this.#environment, order.component);
+    if (service.restartsUntilMs !== undefined) await service.restartUntil(undefined);
     record.confirmed = true;
     return this.#settle(record, order, 'completed');
   }

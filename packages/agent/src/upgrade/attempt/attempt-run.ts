@@ -22,7 +22,7 @@ import { type ServiceEnvironment, serviceOf } from '../record/service-of.ts';
 import { recordedRequest, type UpgradeRequest } from '../record/upgrade-request.ts';
 import { stepsOf } from './attempt-steps.ts';
 import { Draining, type Rotation } from './draining.ts';
-import { mustKeepRunning } from './one-way.ts';
+import { mustKeepRunning, oldVersionCannotRun } from './one-way.ts';
 import { runErrorSteps } from './rollback-hooks.ts';
 import { reserveOf } from './rollback-reserve.ts';
 
@@ -112,6 +112,7 @@ export async function paramsOfAttempt(
     validatorKeys: component.validatorKeys,
     hostDifferences: component.hostDifferences,
     takesCheckpoint: dependsOnDataDir(request.checkpoint),
+    isOneWay: () => oldVersionCannotRun(record, component),
     purpose: request.purpose === 'fork' ? 'arming' : request.purpose,
     preset: request.preset,
     healthProbes: request.healthProbes ?? undefined,

@@ -95,6 +95,8 @@ export interface ActionParams {
   readonly hostDifferences?: (() => Promise<readonly HostDifference[]>) | undefined;
   /** The attempt saves the chain data, or has to restore it. */
   readonly takesCheckpoint?: boolean;
+  /** Whether the new release has been started, and the old one cannot run after it. */
+  readonly isOneWay?: () => Promise<boolean>;
   /** Chooses the guards. The staging or plan of a fork has `arming`, and only its swap has `fork`. */
   readonly purpose: Purpose;
   /** What the health check will need; absent for a rollback. */

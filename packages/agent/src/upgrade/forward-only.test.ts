@@ -1,0 +1,126 @@
+import { OneWay, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { describe, expect, it, vi } from 'vitest';
+import { CrashRestarts } from '../lifecycle/start-again.ts';
+import { rulesFile } from '../lifecycle/state-file.ts';
+import { AT_FORK, validator } from '../testing/upgrade/validator-scene.ts';
+
+const { UPGRADE, CONFIRM, COMPENSATE } = Operation;
+
+/** A validator whose new release exits at its first starts. */
+async function exitsAtStart(times: number) {
+  const scene = await validator();
+  const { agent, host } = scene;
+  let left = times;
+  host.onStart = () => host.behaviours.set(agent.target, left-- > 0 ? 'crashes' : 'runs');
+  const newStarts = () => host.journal.filter((line) => line === `start ${agent.target}`).length;
+  return { ...scene, newStarts };
+}
+
+describe('a release that exits at its start', () => {
+  it.each([
+    ['a fork', AT_FORK],
+    ['a height that all nodes switch at', { oneWay: OneWay.FORK }],
+    ['a migration without a checkpoint', { oneWay: OneWay.DATA }],
+  ])('is started again after %s', async (_, fields) => {
+    const { agent, host } = await exitsAtStart(1);
+    expect(await agent.send(UPGRADE, fields)).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: false });
+    expect(host.process?.checksum).toBe(agent.target);
+  });
+
+  it('is undone at once where the old one can run', async () => {
+    const { agent, newStarts } = await exitsAtStart(1);
+    expect(await agent.send(UPGRADE, {})).toMatchObject({ outcome: Outcome.ROLLED_BACK });
+    expect(newStarts()).toBe(1);
+  });
+
+  it('is undone at a fork after four starts, and the error says so', async () => {
+    const { agent, newStarts } = await exitsAtStart(Number.POSITIVE_INFINITY);
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({
+      errorCode: 'start_failed',
+      errorMessage: expect.stringMatching(/panic: it crashed.*4 starts/),
+    });
+    expect(newStarts()).toBe(4);
+  });
+
+  it.each([
+    ['has stopped itself for safety', ({ host }) => Object.assign(host.shows, { declaredStop: 'exit status 78' })],
+    ['was replaced by its standby', ({ ban }) => ban()],
+  ])('is not started again if its node %s', async (_, happen) => {
+    const scene = await exitsAtStart(1);
+    const { agent, host, newStarts } = scene;
+    const { onStart } = host;
+    host.onStart = (checksum) => {
+      onStart(checksum);
+      if (checksum === agent.target) happen(scene);
+    };
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({ errorCode: 'start_failed' });
+    expect([newStarts(), host.process]).toEqual([1, null]);
+  });
+
+  it('is not started again if somebody has stopped it', async () => {
+    const { agent, host, newStarts } = await exitsAtStart(1);
+    const { onStart } = host;
+    host.onStart = (checksum) => {
+      onStart(checksum);
+      host.wanted = checksum !== agent.target;
+    };
+    await agent.send(UPGRADE, AT_FORK);
+    expect(newStarts()).toBe(1);
+  });
+});
+
+describe('a release that crashes in its health check, under a service manager that gives up', () => {
+  async function crashed(fields, isValidator = false) {
+    const scene = await validator();
+    const { agent, host, fail } = scene;
+    await rulesFile(agent.stateDir).write({ validator: isValidator, bans: [] });
+    agent.firstContact = async () => true;
+    await agent.send(UPGRADE, fields);
+    fail();
+    const restarts = new CrashRestarts();
+    /** Looks at the node now, and again after some seconds. @returns whether it runs then */
+    const runsAfter = async (seconds: number) => {
+      await restarts.follow(agent.service());
+      agent.clockAheadMs += seconds * 1000;
+      await restarts.follow(agent.service());
+      return host.process !== null;
+    };
+    return { ...scene, runsAfter };
+  }
+
+  it('is started again at a fork, three times and ever later', async () => {
+    const { runsAfter, fail } = await crashed(AT_FORK);
+    for (const seconds of [2, 5, 15]) {
+      expect([await runsAfter(seconds - 1.5), await runsAfter(1.5)]).toEqual([false, true]);
+      fail();
+    }
+    expect(await runsAfter(600)).toBe(false);
+  });
+
+  it.each([
+    ['where the old one can run', {}, () => undefined],
+    ['once its check has passed', AT_FORK, ({ agent }) => agent.send(CONFIRM, AT_FORK)],
+    ['after its undo', AT_FORK, ({ agent, fail }) => agent.send(COMPENSATE, AT_FORK).then(fail)],
+    ['a day later', AT_FORK, ({ agent }) => Object.assign(agent, { clockAheadMs: 25 * 3_600_000 })],
+    ['after a stop by hand', AT_FORK, ({ agent }) => agent.service().set('stopped')],
+    ['once it has been disabled', AT_FORK, ({ host }) => Object.assign(host.shows, { autostart: 'disabled' })],
+  ])('stays down %s', async (_, fields, happen) => {
+    const scene = await crashed(fields);
+    await happen(scene);
+    expect(await scene.runsAfter(30)).toBe(false);
+  });
+
+  it.each([
+    ['confirms that its key is unused', { checkedKeys: ['key'] }, true],
+    ['names a standby that signs', { bans: [{ binaryName: 'node', holder: 'b', holderRuns: true }] }, false],
+    ['does not answer', null, false],
+  ])('is a validator whose control plane %s', async (_, answer, isStarted) => {
+    const { agent, host, runsAfter } = await crashed(AT_FORK, true);
+    const runs = runsAfter(30);
+    await vi.waitUntil(() => agent.service().parts.intent.read()?.asksUntilMs, { timeout: 20_000 });
+    expect(host.process).toBeNull();
+    if (answer) await rulesFile(agent.stateDir).write({ validator: true, bans: [], ...answer });
+    agent.clockAheadMs += 21_000;
+    expect([await runs, (await agent.service().stored()).asksUntilMs]).toEqual([isStarted, undefined]);
+  });
+});
