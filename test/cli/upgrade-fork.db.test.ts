@@ -1,4 +1,5 @@
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
+import { insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { elf, sha256, UpgradeRig } from './upgrade-rig.ts';
 
@@ -153,4 +154,28 @@ describe.each([
     expect(run).toMatchObject({ code: 1, err: expect.stringContaining('(cometbft v2.0.1) is active') });
     expect(await rig.rollouts(chain)).toMatchObject([{ target_version: 'v2.0.1' }]);
   });
+});
+
+it('a fix waits for the end of a rollout that is being canceled', async () => {
+  const { db } = rig.api.database;
+  const chain = await released();
+  await rig.hoodctl(upgrade(chain, 'v2.0.0', '--yes'));
+  const [{ id }] = await rig.rollouts(chain);
+  const node = await db.selectFrom('nodes').select('id').where('chain_profile_id', '=', chain).executeTakeFirst();
+  const row = await insertRolloutNode(db, id, node.id, { status: 'validating', attempt_count: 1 });
+  await db.insertInto('rollout_controls').values({ rollout_id: id, kind: 'cancel', actor: 'alice' }).execute();
+  const send = globalThis.fetch;
+  let looks = 0;
+  const spy = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
+    if (String(url).endsWith(`/rollouts/${id}`) && ++looks === 3) {
+      await db.deleteFrom('rollout_nodes').where('id', '=', row).execute();
+      await db.updateTable('rollouts').set({ status: 'canceled' }).where('id', '=', id).execute();
+      await db.deleteFrom('active_chains').where('owner_id', '=', id).execute();
+    }
+    return send(url, init);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const run = await rig.hoodctl(upgrade(chain, 'v2.0.1', '--yes'));
+  expect(run).toMatchObject({ code: 0, err: expect.stringContaining(`Waiting for rollout ${id}`) });
+  expect(await rig.rollouts(chain)).toHaveLength(2);
 });

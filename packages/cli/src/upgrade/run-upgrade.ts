@@ -20,21 +20,26 @@ import { installsBuilds } from '../uploads/upload-file.ts';
 import type { WatchEnd } from '../watch/rollout-outcome.ts';
 import { endLines } from '../watch/rollout-views.ts';
 import { watchRollout } from '../watch/watch-rollout.ts';
+import { awaitCancel } from './await-cancel.ts';
 import { calendarFork } from './calendar-fork.ts';
 import { requirePairs, type UpgradeFlags } from './upgrade-flags.ts';
 import { draftManifest, ensureManifest, type Upgrade } from './upgrade-manifest.ts';
 import { findChain, findTarget, isSameRelease, runningVersions, someNames, typesBehind } from './upgrade-target.ts';
 
 /** `hoodctl upgrade CHAIN VERSION`. Each step first looks for what an earlier run left, so it can be repeated. */
-export function runUpgrade(
+export async function runUpgrade(
   io: CommandIo,
   [chain = '', typed = '']: readonly string[],
   flags: UpgradeFlags,
 ): Promise<ExitCode> {
-  return withUpgrade(io, chain, typed, flags, (upgrade) => {
+  const code = await withUpgrade(io, chain, typed, flags, async (upgrade) => {
     if (flags.out !== undefined) return writeManifest(upgrade, flags.out);
-    return flags.storeOnly ? storeOnly(upgrade) : roll(upgrade);
+    if (flags.storeOnly) return storeOnly(upgrade);
+    const { active } = upgrade.target.chain;
+    return active?.type === 'rollout' && (await awaitCancel(io, active.id)) ? null : roll(upgrade);
   });
+  // The last nodes of a canceled rollout may have changed their version, so everything is read again.
+  return code ?? withUpgrade(io, chain, typed, flags, roll);
 }
 
 /** The manifest that `hoodctl upgrade` would use for one component of a group. */

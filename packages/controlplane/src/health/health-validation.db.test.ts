@@ -384,3 +384,29 @@ it.each([
     { status },
   ]);
 });
+
+it.each([
+  ['a fork', 'plan', 61, {}, 'failed'],
+  ['a fork whose node may be about to pass', 'plan', 56, {}, 'open'],
+  ['a fork whose node is down and may need its undo', 'plan', 61, { active: false, mainPid: 0 }, 'open'],
+  ['a migration, which must not be cut short', 'rollout', 61, {}, 'open'],
+])('a check that waits for the first block of %s, when it is canceled', async (_, activation, at, end, status) => {
+  const { db } = fixture;
+  const { node, id } = await upgradedNode();
+  const { rollout_id } = await fixture.validationRow(id);
+  const fork = { activation, stage: true, start_at_height: 10, strategy: 'all_at_once' };
+  const migration = { migration_type: 'compatible' };
+  await db
+    .updateTable('rollouts')
+    .set(activation === 'plan' ? fork : migration)
+    .where('id', '=', rollout_id)
+    .execute();
+  const judged = activation === 'plan' ? {} : { application_health: 'unknown', height: null };
+  await fixture.beats(node, 5, at, (second) => ({ judged, component: second > 40 ? end : {} }));
+  await validator.run(fixture.at(at));
+  expect(await fixture.validationRow(id)).toMatchObject({ status: 'open', stalled_at: null });
+  await db.insertInto('rollout_controls').values({ rollout_id, kind: 'cancel', actor: 'alice' }).execute();
+  await validator.run(fixture.at(at));
+  const row = await fixture.validationRow(id);
+  expect([row.status, row.codes.includes('health_check_abandoned')]).toEqual([status, status === 'failed']);
+});

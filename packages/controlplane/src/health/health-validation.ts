@@ -2,7 +2,8 @@ import type { Bystander, HealthInput, PeerHeights } from '@hoodcloud/domain/heal
 import { evaluateHealth, type HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { DEFAULT_WATCH_SECONDS } from '@hoodcloud/domain/health/upgrade-watch';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
-import { answerToStall } from '@hoodcloud/domain/rollout/decide/decide-next';
+import { answerToStall, endsAtCancel, withoutResult } from '@hoodcloud/domain/rollout/decide/check-controls';
+import { effectiveControls, type RolloutControl } from '@hoodcloud/domain/state/rollout-control';
 import type { Database } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { keepReasons } from '../health-checks/check-results.ts';
@@ -49,6 +50,7 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
       await recordBaselines(db, evaluators);
       const shared = { now: now.getTime(), silenceCountsFrom: await silenceCountsFrom(db, now) };
       const othersOf = new Map<string, { peers: PeerHeights | null; bystanders: Bystander[] }>();
+      const controlsOf = new Map<string, Promise<readonly RolloutControl[]>>();
       for await (const validation of openValidations(db, now)) {
         const { rolloutId } = validation;
         const chain = await evaluators.of(validation.chainProfileId);
@@ -59,7 +61,17 @@ export function healthValidation({ db, log }: Services, evaluators: ChainEvaluat
         };
         othersOf.set(rolloutId, others);
         const input = inputOf(validation, chain, { ...shared, ...others });
-        const verdict = await verdictOf(db, validation, await evaluate(db, validation, chain, input));
+        const controls = (): Promise<readonly RolloutControl[]> => {
+          const loaded = controlsOf.get(rolloutId) ?? loadControls(db, rolloutId);
+          controlsOf.set(rolloutId, loaded);
+          return loaded;
+        };
+        const evaluated = await evaluate(db, validation, chain, input);
+        const isCanceled =
+          evaluated.kind === 'wait' && endsAtCancel(input) && effectiveControls(await controls()).cancel;
+        const verdict = isCanceled
+          ? withoutResult(evaluated.reasons)
+          : await verdictOf(db, validation, evaluated, controls);
         if (verdict.kind === 'wait' || verdict.kind === 'stalled') {
           waiting.push({ id: validation.id, reasons: verdict.reasons });
           if (verdict.kind === 'wait' && verdict.until > shared.now)
@@ -106,7 +118,12 @@ async function evaluate(
 }
 
 /** A stalled check stays stalled until it passes or fails. Its rollout has paused, and an operator may resolve it. */
-async function verdictOf(db: Database, validation: OpenValidation, verdict: HealthVerdict): Promise<HealthVerdict> {
+async function verdictOf(
+  db: Database,
+  validation: OpenValidation,
+  verdict: HealthVerdict,
+  controls: () => Promise<readonly RolloutControl[]>,
+): Promise<HealthVerdict> {
   if (verdict.kind === 'healthy' || verdict.kind === 'failed') return verdict;
   const { stalledAt } = validation;
   if (stalledAt === null) {
@@ -115,5 +132,5 @@ async function verdictOf(db: Database, validation: OpenValidation, verdict: Heal
   }
   if (verdict.kind === 'stalled') await escalateStall(db, validation, verdict);
   const stalled = { kind: 'stalled', reasons: verdict.reasons } as const;
-  return answerToStall(stalled, { ...validation, stalledAt }, await loadControls(db, validation.rolloutId));
+  return answerToStall(stalled, { ...validation, stalledAt }, await controls());
 }

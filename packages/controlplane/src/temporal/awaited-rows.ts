@@ -1,5 +1,5 @@
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
-import { isAbandoned } from '@hoodcloud/domain/rollout/decide/decide-next';
+import { isAbandoned } from '@hoodcloud/domain/rollout/decide/check-controls';
 import type { Db } from '../db/database.ts';
 import type { CommandEnd, ValidationEnd } from '../workflows/activity-types.ts';
 

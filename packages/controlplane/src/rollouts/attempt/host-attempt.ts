@@ -1,6 +1,6 @@
 import type { CommandProgress, HostPart } from '@hoodcloud/domain/group/host-step';
 import type { Reason } from '@hoodcloud/domain/reasons/reasons';
-import { isAbandoned } from '@hoodcloud/domain/rollout/decide/decide-next';
+import { isAbandoned } from '@hoodcloud/domain/rollout/decide/check-controls';
 import { type AgentCommandRow, findCommand } from '../../commands/attempt-commands.ts';
 import type { Db } from '../../db/database.ts';
 import { findValidation, type ValidationRow } from '../../health-checks/attempt-checks.ts';

@@ -3,7 +3,7 @@ import { type CommandResult, type ConfigDrift, Outcome } from '@hoodcloud/contra
 import { ROLLBACK_WAITS_FOR_DISK } from '@hoodcloud/domain/attempt/disk-wait';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { bareSha256 } from '@hoodcloud/domain/release/checksum';
-import { isAbandoned } from '@hoodcloud/domain/rollout/decide/decide-next';
+import { isAbandoned } from '@hoodcloud/domain/rollout/decide/check-controls';
 import { type AgentCommandRow, findCommand, resultOf, whyLeftDown } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
 import { type Database, type Db, json } from '../../db/database.ts';

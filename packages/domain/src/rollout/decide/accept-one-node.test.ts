@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { effectiveControls } from '../../state/rollout-control.ts';
 import { aSnapshot, inFlight } from '../../testing/snapshot-builder.ts';
+import { answerToStall } from './check-controls.ts';
 import { controlFacts, controlVerdict } from './control-verdict.ts';
-import { answerToStall } from './decide-next.ts';
 
 const forceA = { id: '1', kind: 'force', nodeId: 'a', actor: 'key:ops', createdAt: 20 };
 

@@ -1,12 +1,5 @@
-import type { HealthVerdict } from '../../health/health-verdict.ts';
 import { type Reason, type ReasonCode, reason } from '../../reasons/reasons.ts';
-import { effectiveControls, type RolloutControl } from '../../state/rollout-control.ts';
-import {
-  isEndedRollout,
-  ROLLOUT_TRANSITIONS,
-  type RolloutDirection,
-  type RolloutStatus,
-} from '../../state/rollout-status.ts';
+import { isEndedRollout, ROLLOUT_TRANSITIONS, type RolloutStatus } from '../../state/rollout-status.ts';
 import { canTransition } from '../../state/transition.ts';
 import { standingTrustHolds } from '../gates/trust.ts';
 import { type DecisionContext, decisionContext, wantsAttempt } from '../snapshot/decision-context.ts';
@@ -135,40 +128,6 @@ export function decideNext(snapshot: RolloutSnapshot, now: number): RolloutDecis
     return { kind: 'wait', status: 'running', until: null, reasons: [reason('targets_unresolved')] };
   }
   return throughRunning(context, pauseIfStalled(context, decideUpgrade(context)));
-}
-
-export interface StalledFacts {
-  readonly nodeId: string;
-  /** When the check started waiting for an operator, in epoch milliseconds. */
-  readonly stalledAt: number;
-  readonly direction: RolloutDirection;
-  readonly rolloutStatus: RolloutStatus;
-}
-
-/**
- * How an operator's controls resolve a stalled health check: `force` accepts the node, `rollback` rolls it back, and
- * `cancel` leaves it as it is. Only a control sent after the stall may accept or stop the node, since whoever sent an
- * earlier one did not know about the stall. A finished rollout no longer waits for an operator.
- */
-export function answerToStall(
-  verdict: Extract<HealthVerdict, { kind: 'stalled' }>,
-  { nodeId, stalledAt, direction, rolloutStatus }: StalledFacts,
-  controls: readonly RolloutControl[],
-): HealthVerdict {
-  const { cancel, rollback } = effectiveControls(controls);
-  const undo = direction === 'upgrade' ? rollback : null;
-  if (undo && undo.createdAt >= stalledAt) return { kind: 'failed', reasons: verdict.reasons };
-  if (undo || cancel || isEndedRollout(rolloutStatus)) {
-    return { kind: 'failed', reasons: [reason('health_check_abandoned'), ...verdict.reasons] };
-  }
-  const force = controls.findLast((one) => one.kind === 'force' && (one.nodeId ?? nodeId) === nodeId);
-  if (force === undefined || force.createdAt < stalledAt) return verdict;
-  return { kind: 'healthy', reason: reason('passed_by_operator', { actor: force.actor }), catchingUp: false };
-}
-
-/** Whether a check with these reasons ended without a result, so that its node must not be stopped. */
-export function isAbandoned(reasons: readonly Reason[]): boolean {
-  return reasons[0]?.code === 'health_check_abandoned';
 }
 
 /**

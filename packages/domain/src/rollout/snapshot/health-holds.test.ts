@@ -3,8 +3,9 @@ import { isCrashLooping } from '../../health/crash-loop.ts';
 import { driftOf } from '../../health/version-drift.ts';
 import { reason } from '../../reasons/reasons.ts';
 import { aControl, aRow, aSnapshot, ended, inFlight } from '../../testing/snapshot-builder.ts';
+import { answerToStall } from '../decide/check-controls.ts';
 import { controlFacts, controlVerdict } from '../decide/control-verdict.ts';
-import { answerToStall, decideNext } from '../decide/decide-next.ts';
+import { decideNext } from '../decide/decide-next.ts';
 
 const NOW = 10_000_000;
 const validating = inFlight('a', { status: 'validating' });
