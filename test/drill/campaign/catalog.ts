@@ -22,6 +22,7 @@ async function load<T>(kind: string): Promise<Map<string, T>> {
 /** When the two can meet; never if there is no such moment. */
 export function momentsOf(operation: Operation, disturbance: Disturbance): Moment[] {
   if (disturbance.needsRollout && operation.hasNoRollout) return [];
+  if (disturbance.forkOnly && !operation.isFork) return [];
   return disturbance.moments.filter((moment) => moment !== 'armed' || operation.isFork);
 }
 

@@ -14,17 +14,4 @@ export function excuses(expected: readonly ExpectedFailure[], scenario: string, 
   return expected.some((one) => [...one.faults, ...(one.sometimes ?? [])].includes(fault) && one.where.test(scenario));
 }
 
-export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
-  {
-    why: 'A canceled fork waits until its health checks have timed out, and a fixed release is refused meanwhile.',
-    faults: ['no-way-out'],
-    where: /fork.*,refuses-peers/,
-    shownBy: 'systemd,governance-fork,refuses-peers,agent-killed@check:standby,server-restored@check:first',
-  },
-  {
-    why: 'One exit at a fork brings back the old release, which cannot run there.',
-    faults: ['ready-but-not-crossed'],
-    where: /fork.*,crashes-once/,
-    shownBy: 'compose,governance-fork,crashes-once',
-  },
-];
+export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [];

@@ -30,6 +30,9 @@ export interface Runtime {
   /** It goes on running, but would not start at boot. */
   readonly disable: string;
   readonly enable: string;
+  /** From now on, the service manager does not start it again after a crash. */
+  readonly neverRestart: string;
+  readonly kill: string;
   /** The node dies, and is then kept from starting by itself. */
   readonly failAndDisable: string;
   /** Ends as soon as the agent keeps the node from starting. */
@@ -39,6 +42,7 @@ export interface Runtime {
 export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
   const dropIn = `/run/systemd/system/${unit}.d`;
   const disable = `systemctl disable -q ${unit}`;
+  const kill = `systemctl kill -s KILL ${unit} || true`;
   return {
     publish: async (variant) => site.publish('forkd', forkd.content, variant),
     install: async (host, node) => {
@@ -54,8 +58,10 @@ export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
     stop: `systemctl stop ${unit}`,
     disable,
     enable: `systemctl enable -q ${unit}`,
+    neverRestart: `sed -i 's/^Restart=.*/Restart=no/' /etc/systemd/system/${unit}; systemctl daemon-reload`,
+    kill,
     failAndDisable: `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' >${dropIn}/give-up.conf
-      ${disable}; systemctl kill -s KILL ${unit} || true
+      ${disable}; ${kill}
       sleep 1; rm ${dropIn}/give-up.conf; systemctl daemon-reload`,
     awaitHold: `until [ -e /var/lib/hoodcloud/hold/${unit} ]; do sleep 0.01; done`,
   };
@@ -70,6 +76,8 @@ export async function compose(forkd: Forkd, lab: HostLab, registry: TestRegistry
   await push(FIRST);
   const first = `${registry.address}/forkd:${FIRST.Release}`;
   const disable = 'docker update --restart=no forkd';
+  // Docker would record its own `kill` as a stop by hand.
+  const kill = `pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`;
   const file = `services:
   forkd:
     image: ${first}
@@ -100,8 +108,9 @@ export async function compose(forkd: Forkd, lab: HostLab, registry: TestRegistry
     up: `docker-compose -f ${COMPOSE_FILE} up -d`,
     disable,
     enable: 'docker update --restart=unless-stopped forkd',
-    // Docker would record its own `kill` as a stop by hand.
-    failAndDisable: `${disable}; pid=$(docker inspect -f '{{.State.Pid}}' forkd); [ $pid = 0 ] || kill -KILL $pid`,
+    neverRestart: `sed -i '/restart:/d' ${COMPOSE_FILE}; docker-compose -f ${COMPOSE_FILE} up -d`,
+    kill,
+    failAndDisable: `${disable}; ${kill}`,
     awaitHold: `until grep -qs 'heldPolicy": *{' /var/lib/hoodcloud/docker/forkd/service.json; do sleep 0.05; done`,
   };
 }
