@@ -23,6 +23,36 @@ test.each<[string, HeightWitness[], number, boolean]>([
   ['the same, with a reference that two relay', [stuck(60, sees(330)), stuck(60), moving(330, sees(331))], 330, true],
   ['three halted nodes and two that go on', [stuck(60), stuck(60), stuck(60), moving(330), moving(331)], 330, true],
   ['two nodes that catch up and one at the head', [moving(5, syncing), moving(7, syncing), moving(330)], 330, false],
+  [
+    'two stuck nodes that two have passed as they catch up',
+    [stuck(60), stuck(68), moving(90, syncing), moving(91, syncing)],
+    90,
+    true,
+  ],
+  [
+    'two stuck nodes, one at the head and one that has passed them',
+    [stuck(60), stuck(60), moving(330), moving(90, syncing)],
+    90,
+    true,
+  ],
+  [
+    'two stuck nodes that only one has passed',
+    [stuck(60), stuck(60), moving(9, syncing), moving(90, syncing)],
+    60,
+    true,
+  ],
+  ['two nodes, one stuck and one that has passed it', [stuck(60), moving(90, syncing)], 90, false],
+  [
+    'two nodes at the head, and more that catch up',
+    [
+      moving(330),
+      moving(331),
+      ...[60, 60, 60].map((one) => stuck(one)),
+      ...[90, 91, 92].map((one) => moving(one, syncing)),
+    ],
+    330,
+    true,
+  ],
   ['two nodes that a rollout restarts', [stuck(60, restarting), stuck(60, restarting), moving(70)], 70, false],
   ['nodes that all catch up', [moving(5, syncing), moving(7, syncing)], 5, true],
 ])('the height of a chain with %s', (_, nodes, height, isConfirmed) => {

@@ -47,12 +47,15 @@ export function agreedHeight(nodes: readonly HeightWitness[], clock: WitnessCloc
   );
   const reference = referenceOf(nodes);
   const voters = [...(informed.length > 0 ? informed : nodes), ...reference];
-  const moving = voters.filter((one) => isMoving(one, clock));
-  const isEnough = moving.length >= 2 || nodes.length + reference.length <= 2;
-  const [ofAll = null, ofMoving] = [voters, isEnough ? moving : []].map((some) => medianOf(some.map(heightOf)));
+  const ofAll = medianOf(voters.map(heightOf));
   if (ofAll === null) return null;
-  const height = Math.max(ofAll, ofMoving ?? 0);
-  return { height, isConfirmed: voters.filter((one) => one.height >= height).length >= 2 };
+  const atHead = voters.filter((one) => isMoving(one, clock));
+  // One that catches up does show that the chain has gone on, once it has passed those that stand still.
+  const passing = nodes.filter((one) => !voters.includes(one) && isMoving(one, clock) && one.height > ofAll);
+  const moving = atHead.length >= 2 ? atHead : [...atHead, ...passing];
+  const isEnough = moving.length >= 2 || nodes.length + reference.length <= 2;
+  const height = Math.max(ofAll, medianOf((isEnough ? moving : []).map(heightOf)) ?? 0);
+  return { height, isConfirmed: [...voters, ...passing].filter((one) => one.height >= height).length >= 2 };
 }
 
 /** A node that is cut off still speaks against a height that its chain cannot have reached since its last block. */
