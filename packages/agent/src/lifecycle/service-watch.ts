@@ -98,8 +98,11 @@ export class ServiceWatch {
     };
     do {
       await this.#poll(component, inTurn, signal);
-      if (service.restartsUntilMs !== undefined)
-        await inTurn(restart).catch((err: unknown) => this.#log.warn({ err, component }, 'could not restart the node'));
+      try {
+        if (service.restartsUntilMs !== undefined) await inTurn(restart);
+      } catch (err) {
+        this.#log.warn({ err, component }, 'could not start a crashed node again');
+      }
     } while (await pause(untilTick(POLL_MS), signal, { ref: false }));
   }
 

@@ -28,7 +28,7 @@ export async function startNewRelease(
     if (!isCrash(error) || !(await isOneWay())) throw error;
     return startAgain(service, request, error);
   });
-  if ((result === 'running' || result === 'activating') && (await isOneWay()))
+  if ((result === 'running' || result === 'activating') && service.canStayDown && (await isOneWay()))
     await service.restartUntil(service.parts.now() + CHECK_MS);
   return result;
 }

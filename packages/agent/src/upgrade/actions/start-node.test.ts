@@ -149,3 +149,18 @@ describe('a validator with double_sign_check_height', () => {
     expect(host.process).toBeNull();
   });
 });
+
+it('leaves the restart of a pod after a fork to its kubelet, whose count of exits goes on', async () => {
+  const { host, params } = oldRuns({ isOneWay: async () => true });
+  Object.assign(params.runtime, { runtimeType: 'kubernetes' });
+  await stopNode.execute(params);
+  host.behaviours.set(NEW, 'crashes');
+  host.journal.length = 0;
+  const start = params.runtime.start.bind(params.runtime);
+  params.runtime.start = (options) => {
+    if (options.toleratedRestarts > 0) host.behaviours.set(NEW, 'runs');
+    return start(options);
+  };
+  await startNode.execute(params);
+  expect([host.journal, params.service.restartsUntilMs]).toEqual([[`start ${NEW}`, `start ${NEW}`], undefined]);
+});
