@@ -81,7 +81,11 @@ export class CrashRestarts {
   #starts = 0;
   #downSinceMs: number | undefined;
 
-  /** Call it between the component's attempts. @returns whether it has started the node */
+  /**
+   * Call it between the component's attempts.
+   * @returns whether it has started the node
+   * @throws AgentError `key_unconfirmed`, and what `startService` throws
+   */
   async follow(service: ManagedService): Promise<boolean> {
     const untilMs = service.restartsUntilMs;
     if (untilMs !== this.#untilMs) [this.#untilMs, this.#starts, this.#downSinceMs] = [untilMs, 0, undefined];
@@ -94,7 +98,8 @@ export class CrashRestarts {
     if (this.#downSinceMs === undefined || nowMs - this.#downSinceMs < waitMs) return false;
     [this.#starts, this.#downSinceMs] = [this.#starts + 1, undefined];
     // Whoever runs a validator without a restart policy may fail over as soon as it is down.
-    if (!(await isKeyUnused(service))) return false;
+    if (!(await isKeyUnused(service)))
+      throw new AgentError('key_unconfirmed', 'the control plane has not confirmed that its validator key is unused');
     return (await startService(service, { ...UNATTENDED, before: status })) === 'running';
   }
 }

@@ -112,15 +112,20 @@ describe('a release that crashes in its health check, under a service manager th
 
   it.each([
     ['confirms that its key is unused', { checkedKeys: ['key'] }, true],
-    ['names a standby that signs', { bans: [{ binaryName: 'node', holder: 'b', holderRuns: true }] }, false],
-    ['does not answer', null, false],
-  ])('is a validator whose control plane %s', async (_, answer, isStarted) => {
+    [
+      'names a standby that signs',
+      { bans: [{ binaryName: 'node', holder: 'b', holderRuns: true }] },
+      'key_unconfirmed',
+    ],
+    ['does not answer', null, 'key_unconfirmed'],
+  ])('is a validator whose control plane %s', async (_, answer, result) => {
     const { agent, host, runsAfter } = await crashed(AT_FORK, true);
-    const runs = runsAfter(30);
+    const runs = runsAfter(30).catch(({ code }) => code);
     await vi.waitUntil(() => agent.service().parts.intent.read()?.asksUntilMs, { timeout: 20_000 });
     expect(host.process).toBeNull();
     if (answer) await rulesFile(agent.stateDir).write({ validator: true, bans: [], ...answer });
     agent.clockAheadMs += 21_000;
-    expect([await runs, (await agent.service().stored()).asksUntilMs]).toEqual([isStarted, undefined]);
+    expect([await runs, host.process !== null]).toEqual([result, result === true]);
+    expect((await agent.service().stored()).asksUntilMs).toBeUndefined();
   });
 });

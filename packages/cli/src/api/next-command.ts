@@ -1,6 +1,6 @@
 /** The command to suggest after an error, by problem code. Other codes fall back to the HTTP status. */
 const BY_CODE: Readonly<Record<string, string>> = {
-  rollout_active: 'hoodctl rollout list --status running   (or wait for it: hoodctl rollout status latest --watch)',
+  rollout_active: 'hoodctl rollout list   (then wait for the running or paused one, or: hoodctl rollout cancel ID)',
   control_refused: 'hoodctl rollout status ID   ("Actions" lists what is allowed now)',
   illegal_transition: 'check its current status: hoodctl rollout status ID',
   plan_changed: 'repeat the command that made the plan, and review the new one',

@@ -97,7 +97,7 @@ export function forkCountdownText({ phase, height, chain_height, expected_at }: 
 
 /** Whether the old binary is known to halt. Agents can also swap at a height that the chain runs through. */
 export function isFork({ activation, fork }: RolloutDetail): boolean {
-  return activation === 'plan' || Boolean(fork);
+  return activation !== 'rollout' || Boolean(fork);
 }
 
 /** These count only some of a fork's nodes, or name only one. */

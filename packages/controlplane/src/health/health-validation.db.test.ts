@@ -1,7 +1,10 @@
 import { create } from '@bufbuild/protobuf';
 import { ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
+import { reason } from '@hoodcloud/domain/reasons/reasons';
+import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Reconciler } from '../feature/feature.ts';
+import { openIncident } from '../incidents/open-incident.ts';
 import { componentReport } from '../testing/gateway/wire-agent.ts';
 import { chainHealth, HealthFixture, OLD } from '../testing/health/health-fixture.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
@@ -409,4 +412,24 @@ it.each([
   await validator.run(fixture.at(at));
   const row = await fixture.validationRow(id);
   expect([row.status, row.codes.includes('health_check_abandoned')]).toEqual([status, status === 'failed']);
+});
+
+it.each([
+  ['succeeded', 'resolved'],
+  ['failed', 'open'],
+])('upgrade_failed, after a later upgrade of the stopped node has %s, is %s', async (status, expected) => {
+  const { db, services } = fixture;
+  const { nodeId } = await fixture.node({ state: 'down' });
+  const [rolloutId, fix] = [
+    await insertRollout(db, { status: 'canceled' }),
+    await insertRollout(db, { status: 'completed' }),
+  ];
+  await insertRolloutNode(db, rolloutId, nodeId, { status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' });
+  const page = { category: 'upgrade_failed', severity: 'critical', summary: 'It failed.', actor: 'system:rollout' };
+  await openIncident(db, { ...page, nodeId, rolloutId, dedupeKey: nodeId, reason: reason('agent_unreachable') });
+  await insertRolloutNode(db, fix, nodeId, { status, attempt_count: 1, started_at: new Date(Date.now() + 1_000) });
+  await upgradeIncidents(services).run(fixture.at(0));
+  expect(await db.selectFrom('incidents').select('status').where('node_id', '=', nodeId).execute()).toEqual([
+    { status: expected },
+  ]);
 });

@@ -16,7 +16,7 @@ interface Candidate {
   readonly nodeId: string;
   readonly summary: string;
   readonly details: Readonly<Record<string, unknown>>;
-  /** The node has passed a later check of the same component, or the upgrade that stalled was undone. */
+  /** The node has passed a later check or upgrade of the same component, or the upgrade that stalled was undone. */
   readonly isSuperseded: boolean;
   /** Nothing is left to do once the node is well. */
   readonly endsWhenWell: boolean;
@@ -42,7 +42,7 @@ export function upgradeIncidents({ db }: Pick<Services, 'db'>): Reconciler {
       const ended = over.length === 0 ? [] : await withoutUnreached(db, at, over);
       for (const { id, isSuperseded } of ended) {
         const reason = isSuperseded
-          ? 'The node was rolled back, or has passed a later health check.'
+          ? 'The node was rolled back, or has been upgraded since.'
           : 'The node is healthy again.';
         await db.transaction().execute((tx) => resolveIncident(tx, { id, actor: ACTOR, reason }));
       }
@@ -69,6 +69,11 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
            exists (select from rollout_nodes rn join health_validations v on v.rollout_node_id = rn.id
                     where rn.node_id = i.node_id and v.binary_name = o.binary_name and v.status = 'passed'
                       and v.created_at > i.created_at)
+             -- A node that stays stopped gets no check.
+             or i.category = 'upgrade_failed' and exists (
+                  select from rollout_nodes rn join rollouts fix on fix.id = rn.rollout_id
+                   where rn.node_id = i.node_id and fix.binary_name = o.binary_name and rn.status = 'succeeded'
+                     and rn.started_at > i.created_at)
              or i.category = 'upgrade_stalled' and own.status in ('failed', 'rolled_back')
                 and own.upgrade_phase = 'ROLLED_BACK' as "isSuperseded",
            n.state <> 'maintenance' and (

@@ -72,6 +72,8 @@ export interface ForkNodeFacts {
   readonly votingPower?: bigint | null;
   /** Its checksum or version is that of the fork's release, however it got there. */
   readonly runsTarget?: boolean;
+  /** Another release is installed than when the rollout took it. */
+  readonly hasNewFiles?: boolean;
   readonly online: boolean;
   readonly position: ForkPosition;
   /** What its last heartbeat showed; null if that was not read. */
@@ -199,12 +201,14 @@ function obstacleToSwap(node: ForkNodeFacts): ForkProblem | null {
 
 /** An armed node swaps only if it gets to the height. */
 function troubleBeforeSwap(
-  { status, position, isSyncing, isBusy }: ForkNodeFacts,
+  { status, position, isSyncing, isBusy, hasNewFiles }: ForkNodeFacts,
   stage: ForkStage,
   moment: ForkMoment,
   isStuck: boolean,
 ): ForkProblem | null {
-  if (stage === 'halted') return status === 'pending' && isStuck ? 'not_swapped' : null;
+  // A release that keeps crashing is rarely seen running.
+  const stuckAs = hasNewFiles && position.down ? 'down' : 'not_swapped';
+  if (stage === 'halted') return status === 'pending' && isStuck ? stuckAs : null;
   if (isBusy) return null;
   // At the height, an old binary exits a moment before its agent reports why.
   if (position.down) return isDue(moment) && !isStuck ? null : 'not_running';

@@ -79,8 +79,11 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
     actor: ACTOR,
     to: end.nodeState === 'prior' ? await priorState(tx, ref.nodeId) : end.nodeState,
   });
-  if (end.undone && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
-  if (end.incident) await raiseIncident(tx, ref, { rollout, row }, end, end.incident);
+  const report = await lastResult(tx, ref);
+  // After a fork an undo fails at its start, when the previous release is back already.
+  const isBack = end.undone || report?.installedChecksum === row.previous_installed_checksum;
+  if (isBack && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
+  if (end.incident) await raiseIncident(tx, ref, { rollout, row, report }, end, end.incident);
   await wakeRollout(tx, ref.rolloutId);
 }
 
@@ -184,10 +187,23 @@ export async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: Ro
   });
 }
 
+/** The answer to the attempt's last command. */
+async function lastResult(tx: Db, ref: AttemptRef): Promise<Report | null> {
+  const last =
+    (await findCommand(tx, ref, 'COMPENSATE')) ??
+    (await findCommand(tx, ref, 'CONFIRM')) ??
+    (await findCommand(tx, ref, 'UPGRADE'));
+  return resultOf(last) ?? null;
+}
+
 async function raiseIncident(
   tx: Db,
   ref: AttemptRef,
-  { rollout, row }: { readonly rollout: RolloutRow; readonly row: RolloutNodeRow },
+  {
+    rollout,
+    row,
+    report,
+  }: { readonly rollout: RolloutRow; readonly row: RolloutNodeRow; readonly report: Report | null },
   end: AttemptEnd,
   category: 'upgrade_failed' | 'upgrade_rollback_failed',
 ): Promise<void> {
@@ -200,11 +216,6 @@ async function raiseIncident(
     category === 'upgrade_failed' && messageOf(end.reason).includes(ROLLBACK_WAITS_FOR_DISK)
       ? '(Free some space on the host, or make its file system writable. This incident then resolves by itself.)'
       : 'No further automatic action is taken: investigate on its host or in its cluster.';
-  const last =
-    (await findCommand(tx, ref, 'COMPENSATE')) ??
-    (await findCommand(tx, ref, 'CONFIRM')) ??
-    (await findCommand(tx, ref, 'UPGRADE'));
-  const report = resultOf(last) ?? null;
   // A node that runs although its undo is unfinished has not recovered by being well.
   const isUnwell =
     !report || report.outcome === Outcome.COMPLETED || (report.outcome !== Outcome.REFUSED && !report.runningChecksum);
@@ -227,7 +238,7 @@ async function raiseIncident(
 
 /**
  * A sentence about what a failed attempt has left on the host. It rests on the agent's answer, because the latest
- * heartbeat may be from before the failure. Trouble is reported in the past tense, because the incident may outlast it.
+ * heartbeat may be from before the failure. It is in the past tense, because the incident may outlast it.
  * @param report the answer to the attempt's last command; null if there was none
  */
 export function whatRuns(target: string, row: Row, report: Report | null): string {
@@ -242,6 +253,6 @@ export function whatRuns(target: string, row: Row, report: Report | null): strin
   };
   if (running === '') return `That left the node down, with ${named(installed)} installed.`;
   if (outcome === Outcome.COMPLETED) return `The node was started on ${named(installed)} and did not become healthy.`;
-  if (running !== installed) return `The node runs ${named(running)}, with ${named(installed)} installed.`;
-  return `The node runs ${named(running)} now.`;
+  if (running !== installed) return `That left the node running ${named(running)}, with ${named(installed)} installed.`;
+  return `That left the node running ${named(running)}.`;
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
 import { CommandResultSchema, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { createMigratedDatabase, type MigratedDatabase } from '@hoodcloud/testkit/migrated-database';
-import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findCommand } from '../../commands/attempt-commands.ts';
 import { attemptIdOf } from '../../commands/attempt-id.ts';
@@ -95,4 +95,20 @@ it.each([
   ]);
   await markNodeUpgradeFailed(database.db, ref, undefined);
   expect(await pages(ref)).toHaveLength(count);
+});
+
+it.each([
+  ['v1.0.0', 'a'],
+  ['v2.0.0', 'b'],
+])('records %s after a failed undo that has left it installed', async (version, letter) => {
+  const { db } = database;
+  const previous = { previous_checksum: checksumOf('a'), previous_installed_checksum: checksumOf('a') };
+  const ref = await begin({}, { ...previous, previous_version: 'v1.0.0' });
+  // Its heartbeats have shown the new release, because an armed node swaps before its rollout takes it.
+  const seen = { binary_version: 'v2.0.0', binary_checksum: checksumOf('b') };
+  await db.updateTable('node_config_state').set(seen).where('node_id', '=', ref.nodeId).execute();
+  await answer(ref, 'UPGRADE', { outcome: Outcome.FAILED_ROLLBACK, installedChecksum: checksumOf(letter) });
+  await markNodeUpgradeFailed(db, ref, undefined);
+  const recorded = db.selectFrom('node_config_state').select('binary_version').where('node_id', '=', ref.nodeId);
+  expect(await recorded.execute()).toEqual([{ binary_version: version }]);
 });

@@ -55,7 +55,7 @@ export function forkWarnings({ request, upgrade, configChanges }: RolloutDraft):
   const { halt_config, config_edits = [] } = releaseSpecOf(upgrade);
   if (halt_config !== undefined) {
     return [
-      `The rollout sets halt height ${fork.height} in ${halt_config.path} and restarts each node for it, one at a time. A node that is not armed by then does not halt.`,
+      `The rollout sets halt height ${fork.height} in ${halt_config.path} and restarts each node for it, one at a time, unless it has come to that height. A node that is not armed by then does not halt.`,
     ];
   }
   const set = `The rollout does not set the halt height: every node must be running with halt height ${fork.height} before then.`;

@@ -195,6 +195,7 @@ async function loadNodesOfClient(
     isStandby: row.down_as === 'standby',
     isSyncing: isSyncing(unwell.get(row.id)?.conditions),
     isNotSigning: row.signing_status === 'not_signing',
+    hasNewFiles: row.has_new_files === true,
     runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),
     online: isOnline(row.seen_ms === null ? null : new Date(row.seen_ms), now),
     position: fleet.get(row.id)?.fork ?? positions?.get(row.id) ?? NO_POSITION,
@@ -256,6 +257,7 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .select(['rn.status', 'rn.status_reason', 'rn.status_reason_params', 'rn.error_message', 'rn.was_armed'])
       .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error', 'rn.stage_error_permanent'])
       .select(sql<number | null>`date_part('epoch', rn.stage_changed_at) * 1000`.as('stage_changed_ms'))
+      .select(sql<boolean | null>`c.installed_checksum <> rn.previous_installed_checksum`.as('has_new_files'))
       .select(DOWN_AS.as('down_as'))
       .select(sql<string | null>`n.signing ->> 'status'`.as('signing_status'))
       .select(sql<string | null>`n.voting_power::text`.as('power'))

@@ -1,7 +1,7 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { versionsOf } from '@hoodcloud/contracts/http/view-text';
+import { rolloutFacts, versionsOf } from '@hoodcloud/contracts/http/view-text';
 import { insertArmedFork, swapAtFork } from '@hoodcloud/testkit/rollout-history-rows';
-import { insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
+import { checksumOf, insertNode, insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Database } from '../../db/database.ts';
 import { ApiFixture } from '../../testing/http/api-fixture.ts';
@@ -116,4 +116,23 @@ it('names the versions that the nodes come from, also before the rollout has nod
   await rollout.set({ status: 'pending', targets_resolved_at: null }).execute();
   expect(versionsOf(await read(rolloutId))).toBe('v1.0.0 → v2.0.0');
   expect(await problems(rolloutId)).toEqual([1, 2, 3].map((number) => `mixed-${number} not_started`));
+});
+
+it('does not say that a node has the old binary while the new one keeps crashing', async () => {
+  const { rolloutId, nodeIds } = await insertArmedFork(db, 'exits', ['sentry', 'sentry']);
+  const stuck = { height: 1000, height_grew_at: new Date(Date.now() - 90_000) };
+  await db.updateTable('chain_heights').set({ best_height: 1000 }).where('chain_profile_id', '=', 'exits').execute();
+  await db.updateTable('nodes').set(stuck).where('id', 'in', nodeIds).execute();
+  const down = { crashed: true, running_checksum: null, halt_height: 1000, halt_plan: 'v2' };
+  await db.updateTable('node_components').set(down).where('node_id', 'in', nodeIds).execute();
+  const installed = { installed_checksum: checksumOf('b') };
+  await db.updateTable('node_components').set(installed).where('node_id', '=', nodeIds[0]).execute();
+  expect(await problems(rolloutId)).toEqual(['exits-1 down', 'exits-2 not_swapped']);
+});
+
+it.each(['completed', 'canceled'])('a fork at a halt height that is %s still warns of a rollback', async (status) => {
+  const { rolloutId } = await insertArmedFork(db, `ended-${status}`, []);
+  const ended = { status, activation: 'height', plan_name: null, start_at_height: 500 };
+  await db.updateTable('rollouts').set(ended).where('id', '=', rolloutId).execute();
+  expect(Object.fromEntries(rolloutFacts(await read(rolloutId)))['Data migration']).toContain('cannot follow');
 });
