@@ -4,12 +4,12 @@ import type { RolloutDetail, RolloutView } from '@hoodcloud/contracts/http/rollo
 import { missedText, watchedText } from '@hoodcloud/contracts/http/signing-text';
 import { downtimeText } from '@hoodcloud/contracts/http/timeline-text';
 import {
+  advisedControls,
   attemptStatusText,
   batchCountsText,
   batchRangeName,
   forkCountdownText,
   forkReadinessText,
-  isFork,
   nodeBatchName,
   nodeMessagesOf,
   progressOf,
@@ -31,8 +31,7 @@ const FORK_NODES_SHOWN = 25;
 export function renderRollout(rollout: RolloutDetail, now: Date): string {
   const ms = now.getTime() - Date.parse(rollout.status_changed_at ?? '');
   const age = isEndedRollout(rollout.status) ? ` ${renderDuration(ms)} ago` : ` for ${renderDuration(ms)}`;
-  // The API allows it for a fork that the chain has abandoned, but it is never the usual next step.
-  const actions = rollout.legal_controls.filter((control) => control !== 'rollback' || !isFork(rollout));
+  const actions = advisedControls(rollout);
   const text = renderPairs([
     ['Rollout', rollout.id],
     ['Chain', `${rollout.chain_profile_id} (${nodeTypesText(rollout)})`],

@@ -2,7 +2,7 @@ import type { EventView } from '@hoodcloud/contracts/http/events';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import type { ValidatorPage } from '@hoodcloud/contracts/http/signing';
-import { batchName, besideFork, nextStep, thresholdText } from '@hoodcloud/contracts/http/view-text';
+import { advisedControls, batchName, besideFork, nextStep, thresholdText } from '@hoodcloud/contracts/http/view-text';
 import { type ReactNode, useMemo, useSyncExternalStore } from 'react';
 import { renderEvent } from '../output/event-text.ts';
 import { batchPicture, PICTURE_LEGEND } from './batch-picture.ts';
@@ -65,7 +65,7 @@ export function RolloutScreen({ store, colours, onLeave, onSight, size }: Rollou
 function partsOf(state: RolloutScreenState, ordered: readonly RolloutNodeView[], width: number): ScreenParts {
   const { rollout, nodes, events, trouble, now } = state;
   if (rollout === null) return { head: [line(trouble ?? 'Loading the rollout …')], count: 0, rows: () => [], foot: [] };
-  const next = nextStep(rollout.why, rollout.legal_controls);
+  const next = nextStep(rollout.why, advisedControls(rollout));
   // Signatures from before a halt or a lost connection say nothing about now.
   const isCurrent = trouble === null && rollout.fork?.phase !== 'halted';
   const head = [

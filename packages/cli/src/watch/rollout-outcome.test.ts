@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { renderRollout } from '../rollouts/rollout-text.ts';
 import { ROLLOUT_ID, reasonView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
 import { afterCheckText, costText, outcomeOf } from './rollout-outcome.ts';
 
@@ -48,3 +49,14 @@ it('a rollback that may have left a node on the new version is no success', () =
   const status_reason = reasonView('rollback_completed', { count: 1, not_undone: 1 });
   expect(outcomeOf(rolloutView({ status: 'rolled_back', status_reason }), 'rollback')?.exitCode).toBe(1);
 });
+
+it.each(['health_check_stalled', 'upgrade_regressed', 'catch_up_timed_out', 'failure_threshold_exceeded'])(
+  'does not advise the rollback of a fork that has paused with %s',
+  (code) => {
+    const why = reasonView(code, { node: 'rpc' });
+    const patch = rolloutView({ status: 'paused', status_reason: why, why: [why], legal_controls: ['rollback'] });
+    const advice = (rollout) => [outcomeOf(rollout).next, /What to do.*/.exec(renderRollout(rollout, new Date()))[0]];
+    for (const text of advice(patch)) expect(text).toMatch(/roll ?(it )?back/i);
+    for (const text of advice({ ...patch, activation: 'plan' })) expect(text).not.toMatch(/roll ?(it )?back/i);
+  },
+);

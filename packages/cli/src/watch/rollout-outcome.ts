@@ -3,6 +3,7 @@ import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-vie
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { missedText } from '@hoodcloud/contracts/http/signing-text';
 import { downtimeText } from '@hoodcloud/contracts/http/timeline-text';
+import { advisedControls } from '@hoodcloud/contracts/http/view-text';
 import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { renderDuration } from '@hoodcloud/domain/time/duration-text';
 import { EXIT, type ExitCode } from '../core/exit-code.ts';
@@ -45,11 +46,12 @@ export function outcomeOf(
 }
 
 /** What the operator is asked to do. */
-function adviceOf({ id, status, legal_controls }: RolloutDetail, why: ReasonView | null): Omit<WatchEnd, 'exitCode'> {
+function adviceOf(rollout: RolloutDetail, why: ReasonView | null): Omit<WatchEnd, 'exitCode'> {
+  const { id, status } = rollout;
   const order = (command: string) => `hoodctl rollout ${command} ${id}`;
   if (why?.code === 'not_started') return { sentence: 'Not started.', next: order('start') };
   if (why && status !== 'paused') return { sentence: why.sentence, next: order('approve') };
-  const rollback = legal_controls.includes('rollback') ? 'rollback, ' : '';
+  const rollback = advisedControls(rollout).includes('rollback') ? 'rollback, ' : '';
   const steps: Readonly<Record<string, string>> = {
     rollback_failed: `${order('logs')} NODE   (then retry, resume or cancel)`,
     paused_by_operator: `${order('resume')}   (or ${rollback}cancel)`,

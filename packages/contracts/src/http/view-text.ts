@@ -95,8 +95,13 @@ export function forkCountdownText({ phase, height, chain_height, expected_at }: 
   return ms > 0 ? `in about ${renderDuration(ms)}, ${toGo}` : toGo;
 }
 
-/** Whether the old binary is known to halt. Agents can also swap at a height that the chain runs through. */
-export function isFork({ activation, fork }: RolloutDetail): boolean {
+/** The API allows the rollback of a fork that its chain has abandoned, but that is never the usual next step. */
+export function advisedControls(rollout: RolloutDetail): RolloutDetail['legal_controls'] {
+  return rollout.legal_controls.filter((control) => control !== 'rollback' || !isFork(rollout));
+}
+
+/** As for its health check, a swap by the agents at a height counts, although the chain may run through that. */
+function isFork({ activation, fork }: RolloutDetail): boolean {
   return activation !== 'rollout' || Boolean(fork);
 }
 

@@ -8,6 +8,7 @@ import { resolveIncidentOf } from '../incidents/incident-service.ts';
 import { openIncident } from '../incidents/open-incident.ts';
 import { completeActivity, wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { OpenValidation } from './open-validations.ts';
+import { kindOf } from './validation-input.ts';
 
 const ACTOR = 'system:health-validation';
 
@@ -104,7 +105,9 @@ function askOperator(tx: Db, validation: OpenValidation, stall: Stall): Promise<
         ]
       : [
           'has neither passed nor failed its health check',
-          `wait, ${accept}, roll it back (rollback) or leave it as it is (cancel)`,
+          kindOf(validation) === 'fork'
+            ? `wait, ${accept}, or cancel the rollout and roll out a fix`
+            : `wait, ${accept}, roll it back (rollback) or leave it as it is (cancel)`,
         ];
   // A finished rollout takes no answer, so its check ends here.
   const advice = isEndedRollout(validation.rolloutStatus)

@@ -1,6 +1,6 @@
 import type { RolloutBatchesView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
-import { countedStatusText, progressOf, thresholdText } from '@hoodcloud/contracts/http/view-text';
+import { advisedControls, countedStatusText, progressOf, thresholdText } from '@hoodcloud/contracts/http/view-text';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
 import { Text } from '@mantine/core';
 import { Ago } from '../components/ago.tsx';
@@ -46,7 +46,7 @@ export function RolloutProgress({ rollout }: { readonly rollout: RolloutDetail }
         <Why
           title={rollout.status === 'running' ? 'Now' : 'Reason'}
           reasons={rollout.why}
-          controls={rollout.legal_controls}
+          controls={advisedControls(rollout)}
         />
       </Panel>
       <Panel title="Batches">

@@ -189,11 +189,13 @@ export const WAITING_REASONS = {
   catch_up_timed_out: {
     from: 'gate',
     next: 'Investigate the node, then resume to wait another hour, or roll back.',
+    withoutRollback: 'Investigate the node, then resume to wait another hour, or cancel and roll out a fix.',
   },
   upgraded_node_unwell: { from: 'gate', next: 'Nothing: within about a minute the rollout continues or pauses.' },
   upgrade_regressed: {
     from: 'gate',
     next: "Read the node's log. Roll back (hoodctl rollout rollback), or resume if the release is not the cause.",
+    withoutRollback: "Read the node's log. If the release is the cause, cancel a paused rollout and roll out a fix.",
   },
   // limits
   failure_threshold_exceeded: { from: 'limit', ...INVESTIGATE },
@@ -269,6 +271,7 @@ export const WAITING_REASONS = {
   health_check_stalled: {
     from: 'proof',
     next: "Read the node's log, then wait, accept it (force with its name), roll it back (rollback) or leave it (cancel).",
+    withoutRollback: "Read the node's log, then wait, accept it (force with its name), or cancel and roll out a fix.",
   },
   passed_syncing: { from: 'end', next: 'Nothing, as long as it catches up.' },
   passed_no_worse: { from: 'end', next: 'Investigate the node: its problem is older than the upgrade.' },

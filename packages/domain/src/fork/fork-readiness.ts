@@ -18,6 +18,7 @@ export const FORK_PROBLEMS = {
   swap_failed: 'failed its upgrade',
   not_swapped: 'has halted and still has the old binary',
   down: 'has the new binary but is not running',
+  crashing: 'has the new binary and keeps crashing',
   left_behind: 'is still at the fork although the chain has continued',
   stalled: 'passed the fork and then stopped following the chain',
   no_peers: 'has no peers, so it receives no votes',
@@ -60,6 +61,7 @@ export interface ForkNodeFacts {
   /** An operator has held it, or pinned it to another version. */
   readonly isHeld?: boolean;
   readonly isSyncing?: boolean;
+  readonly isCrashing?: boolean;
   /** It is down, and another node signs in its place. */
   readonly isStandby?: boolean;
   /** It is a validator in the active set that misses its blocks, or has lost its key. */
@@ -172,6 +174,7 @@ export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: For
     const problem = obstacleToSwap(node) ?? troubleBeforeSwap(node, stage, moment, isStuck);
     if (problem !== null) return problem;
   }
+  if (stage === 'swapped' && node.isCrashing) return 'crashing';
   if (stage === 'swapped' && position.down && status !== 'in_progress') return 'down';
   if (moment.hasContinued) {
     if (!isStuck || position.height === null) return null;

@@ -21,7 +21,7 @@ import { type HeightProgress, heightProgress, standstillMs } from './height-prog
 import { passReason } from './pass-reason.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
-import { besideStoppedNode, readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
+import { besideStoppedNode, readingsOfCheck, sinceStopByHand, workedUntilStopped } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
 import { fallsBehind, lostGround, missesMore, type Suspicion, silencesValidator } from './worse-than-others.ts';
 
@@ -67,7 +67,9 @@ export function evaluateHealth(whole: HealthInput): HealthVerdict {
   const verdict = byCriteria(readings, life, answered, input);
   if (verdict.kind !== 'failed') return verdict;
   const symptoms = verdict.reasons;
-  const { evidence, until = 0, reasons = symptoms } = diagnose({ symptoms, readings, answered }, input);
+  const { evidence: seen, until = 0, reasons = symptoms } = diagnose({ symptoms, readings, answered }, input);
+  // What that person has changed is the likelier cause, and can be repaired as long as the release stays.
+  const evidence = seen === 'exited' && workedUntilStopped(whole) ? 'worse' : seen;
   const response = responseTo(evidence, input.policy);
   if (response === 'wait' && input.now < until) return { kind: 'wait', reasons, until };
   // A rollback that fails stops nothing, while one that stalls would keep other nodes on the bad release.

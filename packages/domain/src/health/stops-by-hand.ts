@@ -1,3 +1,4 @@
+import { growthTimes } from './baseline.ts';
 import { newRestarts, restartsSinceStart } from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 
@@ -20,11 +21,11 @@ export interface CheckSinceStop {
  */
 export function sinceStopByHand(input: HealthInput): CheckSinceStop {
   const readings = readingsOfCheck(input);
-  const hasCrashed = (some: readonly HealthReading[]): boolean =>
-    some.some(({ crashed }) => crashed) || newRestarts(some, input.restartsAtStart) > 0;
   const untilStop = readings.slice(0, readings.findLastIndex(({ stopped }) => stopped) + 1);
   const stop = untilStop.at(-1);
-  const isByHand = stop ? !hasCrashed(untilStop) : !hasCrashed(readings) && restartsSinceStart(readings, input) > 0;
+  const isByHand = stop
+    ? !hasCrashed(untilStop, input)
+    : !hasCrashed(readings, input) && restartsSinceStart(readings, input) > 0;
   if (!isByHand) return { input, stoppedSince: null };
   const { baseline } = input;
   const began = readings[readings.findLastIndex(({ stopped }) => !stopped) + 1];
@@ -38,6 +39,17 @@ export function sinceStopByHand(input: HealthInput): CheckSinceStop {
     },
     stoppedSince: began?.receivedAt ?? null,
   };
+}
+
+function hasCrashed(readings: readonly HealthReading[], { restartsAtStart }: HealthInput): boolean {
+  return readings.some(({ crashed }) => crashed) || newRestarts(readings, restartsAtStart) > 0;
+}
+
+/** Whether the release made blocks without a crash until a person stopped its node. */
+export function workedUntilStopped(input: HealthInput): boolean {
+  const readings = readingsOfCheck(input);
+  const untilStop = readings.slice(0, readings.findIndex(({ stopped }) => stopped) + 1);
+  return growthTimes(untilStop).length > 0 && !hasCrashed(untilStop, input);
 }
 
 /** A node that was down before the upgrade, such as a retired validator, can show nothing about its sidecar or its agent. */

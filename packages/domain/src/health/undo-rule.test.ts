@@ -212,3 +212,14 @@ test.each([{ kind: 'fork' }, { oneWayData: 'own' }])(
 test('the check of a rollback fails past its time, since that stops nothing and the other nodes are waiting', () => {
   expect(check({ after: { startsIn: 1e9 }, policy: { isRollback: true } }).verdict.kind).toBe('failed');
 });
+
+test.each([
+  [{ kind: 'fork' }, 'stalled'],
+  [{ oneWayData: 'own' }, 'stalled'],
+  [{}, 'failed'],
+])('a release that made blocks, and crashes once a person has restarted its node: %o', (policy, kind) => {
+  const stopped = { ...EXITED.reading, stopped: true, height: null };
+  const crashed = (at) => ({ ...EXITED.reading, crashed: true, restarts: at - 40, height: null });
+  const readingAt = (at) => (at < 30 ? {} : at < 40 || at > 150 ? stopped : crashed(at));
+  expect(check({ after: { readingAt }, policy }, 300).verdict.kind).toBe(kind);
+});

@@ -254,5 +254,5 @@ export function whatRuns(target: string, row: Row, report: Report | null): strin
   if (running === '') return `That left the node down, with ${named(installed)} installed.`;
   if (outcome === Outcome.COMPLETED) return `The node was started on ${named(installed)} and did not become healthy.`;
   if (running !== installed) return `That left the node running ${named(running)}, with ${named(installed)} installed.`;
-  return `That left the node running ${named(running)}.`;
+  return `That left the node on ${named(running)}.`;
 }

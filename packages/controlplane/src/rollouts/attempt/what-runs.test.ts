@@ -6,7 +6,7 @@ const [OLD, NEW] = ['sha256:aa', 'sha256:bb'];
 const row = { previous_version: 'v1', previous_installed_checksum: OLD };
 
 it.each([
-  ['That left the node running v2.', Outcome.ROLLED_BACK, NEW, NEW],
+  ['That left the node on v2.', Outcome.ROLLED_BACK, NEW, NEW],
   ['That left the node down, with v1 installed.', Outcome.FAILED_ROLLBACK, OLD, ''],
   ['That left the node down, with v2 installed.', Outcome.FAILED_ROLLBACK, NEW, ''],
   ['That left the node running v2, with v1 installed.', Outcome.FAILED_ROLLBACK, OLD, NEW],

@@ -194,6 +194,7 @@ async function loadNodesOfClient(
     votingPower: row.power === null ? null : BigInt(row.power),
     isStandby: row.down_as === 'standby',
     isSyncing: isSyncing(unwell.get(row.id)?.conditions),
+    isCrashing: unwell.get(row.id)?.conditions.Running.reason?.code === 'crash_looping',
     isNotSigning: row.signing_status === 'not_signing',
     hasNewFiles: row.has_new_files === true,
     runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),

@@ -136,3 +136,12 @@ it.each(['completed', 'canceled'])('a fork at a halt height that is %s still war
   await db.updateTable('rollouts').set(ended).where('id', '=', rolloutId).execute();
   expect(Object.fromEntries(rolloutFacts(await read(rolloutId)))['Data migration']).toContain('cannot follow');
 });
+
+it('does not call a node ready that keeps crashing after the fork', async () => {
+  const { rolloutId, nodeIds } = await insertArmedFork(db, 'loops', ['validator', 'sentry']);
+  await swapAtFork(db, 'loops', nodeIds, 90);
+  const restart_times = [10, 50, 90, 130].map((seconds) => new Date(Date.now() - seconds * 1000));
+  await db.updateTable('node_components').set({ restart_times }).where('node_id', '=', nodeIds[0]).execute();
+  expect(await problems(rolloutId)).toEqual(['loops-1 crashing', 'loops-2 null']);
+  expect((await read(rolloutId)).fork.verdict.sentence).toContain('loops-1 has the new binary and keeps crashing');
+});
