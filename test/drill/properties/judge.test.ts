@@ -142,6 +142,12 @@ const PLANTED = [
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],
+  [
+    'advised-the-old-release',
+    undefined,
+    { fork: { height: 100, release: 'v1.0.0' }, ...command({ output: 'Next: wait, or rollback' }) },
+    { fork: undefined },
+  ],
   ['no-way-out', rpc(DOWN), { repairedAt: 100 }, { repairedAt: 200 }],
 ];
 

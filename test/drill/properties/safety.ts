@@ -85,6 +85,13 @@ export const aWayOut: Property = {
         .filter(({ isAdvised, exitCode }) => isAdvised && exitCode)
         .map(({ text }) => [text, `"${text}" was advised, and refused`]),
   },
+  'advised-the-old-release': {
+    seconds: 0,
+    find: (now) =>
+      now.deeds
+        .filter(({ output = '' }) => now.hasForked && /^(Next|What to do): .*roll ?(it )?back/im.test(output))
+        .map(({ text }) => [text, `"${text}" advised a rollback after the fork`]),
+  },
   'no-way-out': forEachNode(RECOVERY_SECONDS, (now, name, { release }) => {
     if (now.sample.at < (now.history.repairedAt ?? Number.POSITIVE_INFINITY)) return false;
     const what = now.troubles.get(name)?.what ?? (now.qualityOf(release) === 'bad' && `on the bad ${release}`);
