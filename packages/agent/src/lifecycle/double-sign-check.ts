@@ -4,14 +4,13 @@ import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { noteProgress } from '../host/work-progress.ts';
 import type { ManagedService } from './managed-service.ts';
-import { stopService } from './stop-service.ts';
+import { STOP_MS, stopService } from './stop-service.ts';
 import { type Start, startFailed } from './watch-node.ts';
 
 const OWN_SIGNATURE = 'found signature from the same key';
 /** The panic dumps the consensus state after that line. */
 const LOG_LINES = 2_000;
 const POLL_MS = 1_000;
-const STOP_MS = 60_000;
 /** Slower than the chains that use the setting. */
 const BLOCK_MS = 15_000;
 /** For loading and catching up. A node that needs longer is left to its health check. */

@@ -3,9 +3,8 @@ import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
 import type { ManagedService } from './managed-service.ts';
-import { stopService } from './stop-service.ts';
+import { STOP_MS, stopService } from './stop-service.ts';
 
-const STOP_MS = 60_000;
 const STABLE_MS = 10_000;
 
 /** Ends an attempt's hold without a start. The service stays held if its runtime could start it beside its key's holder. */

@@ -5,13 +5,12 @@ import { noteProgress } from '../host/work-progress.ts';
 import { isKeyUnused } from './key-check.ts';
 import type { ManagedService } from './managed-service.ts';
 import { type StartRequest, type StartResult, startService } from './start-service.ts';
-import { stopService } from './stop-service.ts';
+import { STOP_MS, stopService } from './stop-service.ts';
 
 // After a fork or a one-way migration, an undo leaves the node down. So a release that exits is started again first.
 
 /** The waits before each further start. All are shorter than a failover. */
 const BACKOFF_MS = [2_000, 5_000, 15_000];
-const STOP_MS = 60_000;
 /** Ends the restarts of a node whose health check never reports a result. */
 const CHECK_MS = 24 * 3_600_000;
 

@@ -10,6 +10,9 @@ import { POLL_MS } from './first-key.ts';
 import { endKeyCheck, LOST_KEY, STARTED_IN_HOLD, wasInterrupted } from './key-check.ts';
 import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
 
+/** The limit of a stop whose caller has no budget for it. */
+export const STOP_MS = 60_000;
+
 /** `named`: a person was told that the node is down. `halted`: it is down for its fork. */
 export type IfDown = 'refuse' | 'named' | 'halted';
 

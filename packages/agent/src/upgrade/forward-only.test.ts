@@ -1,5 +1,6 @@
 import { OneWay, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, vi } from 'vitest';
+import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { CrashRestarts } from '../lifecycle/start-again.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
 import { AT_FORK, validator } from '../testing/upgrade/validator-scene.ts';
@@ -127,5 +128,13 @@ describe('a release that crashes in its health check, under a service manager th
     agent.clockAheadMs += 21_000;
     expect([await runs, host.process !== null]).toEqual([result, result === true]);
     expect((await agent.service().stored()).asksUntilMs).toBeUndefined();
+  });
+
+  it.each([
+    ['a validator', true, expect.stringMatching(/has crashed.*control plane.*start-node node --force/)],
+    ['no validator', false, null],
+  ])('says on the host what its restart waits for, if it is %s', async (_, isValidator, warning) => {
+    const service = (await crashed(AT_FORK, isValidator)).agent.service();
+    expect(signerWarning(service, await service.peek())).toEqual(warning);
   });
 });
