@@ -156,7 +156,7 @@ describe.each([
   });
 });
 
-it('a fix waits for the end of a rollout that is being canceled', async () => {
+async function beingCanceled() {
   const { db } = rig.api.database;
   const chain = await released();
   await rig.hoodctl(upgrade(chain, 'v2.0.0', '--yes'));
@@ -164,6 +164,17 @@ it('a fix waits for the end of a rollout that is being canceled', async () => {
   const node = await db.selectFrom('nodes').select('id').where('chain_profile_id', '=', chain).executeTakeFirst();
   const row = await insertRolloutNode(db, id, node.id, { status: 'validating', attempt_count: 1 });
   await db.insertInto('rollout_controls').values({ rollout_id: id, kind: 'cancel', actor: 'alice' }).execute();
+  return { db, chain, id, row };
+}
+
+it('the wait for a cancel ends with --timeout', async () => {
+  const { chain, id } = await beingCanceled();
+  const run = await rig.hoodctl(['upgrade', chain, 'v2.0.1', '--yes', '--timeout', '1s']);
+  expect(run).toMatchObject({ code: 1, err: expect.stringContaining(`Rollout ${id} (cometbft v2.0.0) is active`) });
+}, 60_000);
+
+it('a fix waits for the end of a rollout that is being canceled', async () => {
+  const { db, chain, id, row } = await beingCanceled();
   const send = globalThis.fetch;
   let looks = 0;
   const spy = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {

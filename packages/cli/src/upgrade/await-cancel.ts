@@ -9,13 +9,13 @@ const POLL_MS = 1_000;
 const LONGEST_MS = 300_000;
 
 /** Waits for a rollout that is being canceled. @returns whether it has ended */
-export async function awaitCancel(io: CommandIo, id: string): Promise<boolean> {
+export async function awaitCancel(io: CommandIo, id: string, timeoutMs: number = LONGEST_MS): Promise<boolean> {
   const look = (): Promise<RolloutDetail> => io.api.get<RolloutDetail>(PATHS.rollout(id));
   let rollout = await look();
   if (!rollout.why.some(({ code }) => code === 'canceling' || code === 'canceled_by_operator'))
     return isEndedRollout(rollout.status);
   io.remark(`Waiting for rollout ${id}, which is being canceled.`);
-  for (let waitedMs = 0; !isEndedRollout(rollout.status) && waitedMs < LONGEST_MS; waitedMs += POLL_MS) {
+  for (let waitedMs = 0; !isEndedRollout(rollout.status) && waitedMs < timeoutMs; waitedMs += POLL_MS) {
     await sleep(POLL_MS, undefined, { signal: io.context.interrupted });
     rollout = await look();
   }

@@ -36,7 +36,7 @@ export async function runUpgrade(
     if (flags.out !== undefined) return writeManifest(upgrade, flags.out);
     if (flags.storeOnly) return storeOnly(upgrade);
     const { active } = upgrade.target.chain;
-    return active?.type === 'rollout' && (await awaitCancel(io, active.id)) ? null : roll(upgrade);
+    return active?.type === 'rollout' && (await awaitCancel(io, active.id, flags.timeout)) ? null : roll(upgrade);
   });
   // The last nodes of a canceled rollout may have changed their version, so everything is read again.
   return code ?? withUpgrade(io, chain, typed, flags, roll);
