@@ -44,11 +44,15 @@ export const MIGRATION_TEXTS: Readonly<Record<RolloutPlanView['migration_type'] 
   breaking: 'Breaking: the previous version may not be able to read the data.',
 };
 
-/** What is declared about the data. At a fork, nothing makes the previous version usable again. */
-export function migrationText(type: keyof typeof MIGRATION_TEXTS, isFork: boolean): Fact[1] {
-  return isFork && type !== 'breaking'
+/**
+ * What is declared about the data. At a fork, nothing makes the previous version usable again.
+ * @param isFork null if that is unknown
+ */
+export function migrationText(type: keyof typeof MIGRATION_TEXTS, isFork: boolean | null): Fact[1] {
+  if (isFork === false || type === 'breaking') return MIGRATION_TEXTS[type];
+  return isFork
     ? 'The previous version cannot follow the chain after the fork.'
-    : MIGRATION_TEXTS[type];
+    : 'If the chain forks at this height, the previous version cannot follow it.';
 }
 
 /** `geth v1 (3 nodes) → v2`; only the target if no node would change. */

@@ -87,7 +87,8 @@ export function stagedText({ staged, online }: Pick<RolloutNodeView, 'staged' | 
 
 /** How far away a fork is, e.g. `in about 12 min, 120 blocks to go`. */
 export function forkCountdownText({ phase, height, chain_height, expected_at }: ForkProgress, now: Date): string {
-  if (phase !== 'before') return phase === 'halted' ? 'the chain has halted' : 'the chain has continued';
+  // Our nodes alone cannot show that the chain has halted too.
+  if (phase !== 'before') return phase === 'halted' ? 'reached, and no later block is seen' : 'the chain has continued';
   if (chain_height === null) return "no node reports the chain's height";
   const blocks = height - chain_height;
   const toGo = `${blocks.toLocaleString('en')} ${blocks === 1 ? 'block' : 'blocks'} to go`;
@@ -97,12 +98,13 @@ export function forkCountdownText({ phase, height, chain_height, expected_at }: 
 
 /** The API allows the rollback of a fork that its chain has abandoned, but that is never the usual next step. */
 export function advisedControls(rollout: RolloutDetail): RolloutDetail['legal_controls'] {
-  return rollout.legal_controls.filter((control) => control !== 'rollback' || !isFork(rollout));
+  return rollout.legal_controls.filter((control) => control !== 'rollback' || isFork(rollout) === false);
 }
 
-/** As for its health check, a swap by the agents at a height counts, although the chain may run through that. */
-function isFork({ activation, fork }: RolloutDetail): boolean {
-  return activation !== 'rollout' || Boolean(fork);
+/** Null if unknown: agents can also swap at a height that the chain runs through. */
+function isFork({ activation, fork }: RolloutDetail): boolean | null {
+  if (fork || activation === 'plan') return true;
+  return activation === 'rollout' ? false : null;
 }
 
 /** These count only some of a fork's nodes, or name only one. */

@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { forkCountdownText, rolloutFacts } from './view-text.ts';
+
+it.each([
+  [{ activation: 'plan', fork: null }, /^The previous version cannot follow/],
+  [{ activation: 'height', fork: {} }, /^The previous version cannot follow/],
+  [{ activation: 'height', fork: null }, /^If the chain forks at this height, the previous version cannot follow/],
+  [{ activation: 'rollout', fork: null }, /^None declared/],
+])('says of %j only what is known about its fork', (fields, text) => {
+  const rollout = { ...fields, migration_type: 'none', batch_size: 1, health_wait_ms: 1000 };
+  expect(Object.fromEntries(rolloutFacts(rollout))['Data migration']).toMatch(text);
+});
+
+it('does not take the halt of our nodes for that of the chain', () => {
+  expect(forkCountdownText({ phase: 'halted' }, new Date())).toBe('reached, and no later block is seen');
+});
