@@ -201,6 +201,7 @@ export const WAITING_REASONS = {
   failure_threshold_exceeded: { from: 'limit', ...INVESTIGATE },
   failure_class_limit: { from: 'limit', ...INVESTIGATE },
   max_failures_exceeded: { from: 'limit', ...INVESTIGATE },
+  failures_retried: { from: 'limit', next: 'Check how the retries have ended (hoodctl rollout nodes), then resume.' },
   // the command
   command_being_made: { from: 'command', next: 'Nothing; if this persists, check that a worker is running.' },
   command_undelivered: { from: 'command', next: CHECK_HOST },

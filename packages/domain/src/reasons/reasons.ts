@@ -218,6 +218,11 @@ export const REASONS = {
     severity: 'warning',
     sentence: '{failed nodes} failed, more than the limit of {limit}.{detail?}',
   },
+  failures_retried: {
+    severity: 'warning',
+    sentence:
+      'The rollout paused for failed nodes, which have been retried since. It stays paused until it is resumed.',
+  },
   canary_failed: { severity: 'warning', sentence: 'A canary failed: {node}.{detail?}' },
   canary_not_proven: { severity: 'warning', sentence: 'No canary has run the release, so it is untested.' },
   canary_unhealthy: { severity: 'warning', sentence: 'A canary is not healthy after its upgrade: {node} is {state}.' },

@@ -232,6 +232,11 @@ export const ROLLOUT_CASES = {
       chain: { bestHeight: 7, heightGrewAt: now - HOUR, maxBlockIntervalMs: 60 * SECOND },
     }),
   failure_threshold_exceeded: () => ofRollout({ nodes: [ended('a', 'failed'), aRow('b', { batchIndex: 1 })] }),
+  failures_retried: () =>
+    ofRollout({
+      rollout: { status: 'paused', statusReason: 'failure_threshold_exceeded' },
+      nodes: [ended('a', 'succeeded'), aRow('b', { batchIndex: 1 })],
+    }),
   failure_class_limit: () =>
     ofRollout({
       rollout: { failureThreshold: 1, failureClasses: { artifact: 0, infrastructure: 3, state: 0 } },

@@ -4,18 +4,13 @@ import { catchUpTimedOut, chainHaltedReason, regressionPause } from '../gates/ch
 import type { DecisionContext } from '../snapshot/decision-context.ts';
 import { stalledReason } from '../snapshot/health-holds.ts';
 import { canaryPauseReason } from '../strategy/canary.ts';
-import { classReason, maxFailuresReason, ratioReason } from './failure-threshold.ts';
+import { thresholdBreach } from './failure-threshold.ts';
 import { rollbackFailed } from './rollout-outcome.ts';
 
+const OVER_A_LIMIT: readonly string[] = ['failure_threshold_exceeded', 'max_failures_exceeded', 'failure_class_limit'];
+
 /** The pauses that `force` lifts, because it overrides their cause. */
-const LIFTED_BY_FORCE: readonly string[] = [
-  'failure_threshold_exceeded',
-  'max_failures_exceeded',
-  'failure_class_limit',
-  'rollback_failed',
-  'chain_halted',
-  'upgrade_regressed',
-];
+const LIFTED_BY_FORCE: readonly string[] = [...OVER_A_LIMIT, 'rollback_failed', 'chain_halted', 'upgrade_regressed'];
 
 /** Whether the text is the code of a reason. */
 export function isReasonCode(code: string | null): code is ReasonCode {
@@ -42,10 +37,8 @@ function isLifted({ snapshot, controls }: DecisionContext): boolean {
 
 function reasonAgain(context: DecisionContext): Reason {
   const code = context.snapshot.rollout.statusReason;
-  if (code === 'failure_threshold_exceeded') return ratioReason(context);
+  if (OVER_A_LIMIT.includes(code ?? '')) return thresholdBreach(context) ?? reason('failures_retried');
   if (code === 'rollback_failed') return rollbackFailed(context.snapshot.nodes);
-  if (code === 'max_failures_exceeded') return maxFailuresReason(context);
-  if (code === 'failure_class_limit') return classReason(context) ?? reason(code);
   if (code === 'chain_halted') return chainHaltedReason(context);
   if (code === 'upgrade_regressed') return regressionPause(context) ?? reason(code, { node: 'An upgraded node' });
   if (code === 'catch_up_timed_out') return catchUpTimedOut(context);
@@ -73,5 +66,5 @@ export function activePause(context: DecisionContext): Reason | null {
  */
 export function isNewPause({ rollout, controls }: DecisionContext['snapshot'], { code }: Reason): boolean {
   const wasResumed = controls.some(({ kind, createdAt }) => kind === 'resume' && createdAt >= rollout.statusChangedAt);
-  return rollout.status === 'paused' && (wasResumed || code !== rollout.statusReason);
+  return rollout.status === 'paused' && (wasResumed || (code !== rollout.statusReason && code !== 'failures_retried'));
 }

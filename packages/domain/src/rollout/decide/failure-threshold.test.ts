@@ -4,6 +4,7 @@ import { messageOf } from '../../reasons/reasons.ts';
 import { reported } from '../../testing/decision-line.ts';
 import { aControl, aRow, aSnapshot, ended, inFlight, type SnapshotParts } from '../../testing/snapshot-builder.ts';
 import type { RolloutNodeFacts } from '../snapshot/rollout-snapshot.ts';
+import { isNewPause } from './active-pause.ts';
 import { decideNext } from './decide-next.ts';
 
 const now = 10_000;
@@ -191,4 +192,16 @@ test.each([
   const nodes = [failed('a', 900, 'panic: no key\nUsage:'), failed('b', 800, 'Earlier.'), aRow('z', { batchIndex: 1 })];
   const { reason } = decideNext(aSnapshot({ rollout, nodes }), now);
   expect([reason.code, messageOf(reason)]).toEqual([code, expect.stringMatching(/\. On a: panic: no key\.$/)]);
+});
+
+test.each([
+  ['failure_threshold_exceeded', {}],
+  ['max_failures_exceeded', { maxFailures: 0 }],
+  ['failure_class_limit', { failureClasses: { artifact: 0, infrastructure: 0, state: 0 } }],
+  ['canary_failed', { strategy: 'canary' }],
+])('the pause %s says so when a retry has ended its cause, and is no new pause', (statusReason, settings) => {
+  const rollout = { ...settings, status: 'paused', statusReason, statusChangedAt: 500 };
+  const snapshot = aSnapshot({ rollout, nodes: [ended('a', 'succeeded'), aRow('z', { batchIndex: 1 })] });
+  const { kind, reason } = decideNext(snapshot, now);
+  expect([kind, reason.code, isNewPause(snapshot, reason)]).toEqual(['pause', 'failures_retried', false]);
 });

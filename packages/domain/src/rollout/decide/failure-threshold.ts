@@ -56,7 +56,7 @@ const CLASS_TEXTS: Readonly<Record<FailureClass, string>> = {
  * The reason for a failure class that exceeds its limit; null when none does, or the rollout has no failure classes. It
  * applies however few nodes were attempted, since one failure can prove that the artifact is broken.
  */
-export function classReason({ snapshot, controls }: DecisionContext): Reason | null {
+function classReason({ snapshot, controls }: DecisionContext): Reason | null {
   const limits = snapshot.rollout.failureClasses;
   if (!limits) return null;
   for (const kind of FAILURE_CLASSES) {
@@ -82,7 +82,7 @@ export function classReason({ snapshot, controls }: DecisionContext): Reason | n
 }
 
 /** The reason for exceeding the failure ratio, with the current counts. */
-export function ratioReason({ snapshot, controls }: DecisionContext): Reason {
+function ratioReason({ snapshot, controls }: DecisionContext): Reason {
   const { attempted, failed } = countedFailures(snapshot, controls.resume);
   return reason('failure_threshold_exceeded', {
     failed,
@@ -93,7 +93,7 @@ export function ratioReason({ snapshot, controls }: DecisionContext): Reason {
 }
 
 /** The reason for exceeding the absolute limit, with the current counts. */
-export function maxFailuresReason({ snapshot, controls }: DecisionContext): Reason {
+function maxFailuresReason({ snapshot, controls }: DecisionContext): Reason {
   const { failed } = countedFailures(snapshot, controls.resume);
   return reason('max_failures_exceeded', {
     failed,

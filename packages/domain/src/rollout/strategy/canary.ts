@@ -106,7 +106,8 @@ function evaluate(canaries: readonly RolloutNodeFacts[], { snapshot, controls, n
 /** The reason for an ongoing pause, with current data; null when the code is not a canary reason. */
 export function canaryPauseReason(code: string, { snapshot }: Pick<DecisionContext, 'snapshot'>): Reason | null {
   const canaries = snapshot.nodes.filter((row) => row.batchIndex === 0);
-  if (code === 'canary_failed') return failedReason(canaries.filter(isFailure));
+  const failures = canaries.filter(isFailure);
+  if (code === 'canary_failed') return failures.length > 0 ? failedReason(failures) : reason('failures_retried');
   if (code === 'canary_not_proven') return reason(code);
   if (code === 'canary_unhealthy') return unhealthyReason(canaries, snapshot) ?? reason(code);
   return null;
