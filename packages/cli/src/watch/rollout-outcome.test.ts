@@ -60,3 +60,10 @@ it.each(['health_check_stalled', 'upgrade_regressed', 'catch_up_timed_out', 'fai
     for (const text of advice({ ...patch, activation: 'plan' })) expect(text).not.toMatch(/roll ?(it )?back/i);
   },
 );
+
+it.each(['rollback', 'cancel'])('advises a retry of the failed nodes of a paused rollout that allows %s', (control) => {
+  const why = reasonView('failure_threshold_exceeded', { failed: 1 });
+  const paused = { status: 'paused', status_reason: why, why: [why], failed_nodes: 1, legal_controls: [control] };
+  expect(outcomeOf(rolloutView(paused)).next).toContain('retry NODE');
+  expect(/What to do.*/.exec(renderRollout(rolloutView(paused), new Date()))[0]).toContain('hoodctl rollout retry');
+});

@@ -52,6 +52,7 @@ function adviceOf(rollout: RolloutDetail, why: ReasonView | null): Omit<WatchEnd
   if (why?.code === 'not_started') return { sentence: 'Not started.', next: order('start') };
   if (why && status !== 'paused') return { sentence: why.sentence, next: order('approve') };
   const rollback = advisedControls(rollout).includes('rollback') ? 'rollback, ' : '';
+  const retry = rollout.failed_nodes > 0 ? 'retry NODE, ' : '';
   const steps: Readonly<Record<string, string>> = {
     rollback_failed: `${order('logs')} NODE   (then retry, resume or cancel)`,
     paused_by_operator: `${order('resume')}   (or ${rollback}cancel)`,
@@ -59,7 +60,7 @@ function adviceOf(rollout: RolloutDetail, why: ReasonView | null): Omit<WatchEnd
   };
   return {
     sentence: why ? `Paused. ${why.sentence}` : 'Paused.',
-    next: steps[why?.code ?? ''] ?? `${order('nodes')}   (see why, then ${rollback}cancel or resume)`,
+    next: steps[why?.code ?? ''] ?? `${order('nodes')}   (see why, then ${retry}${rollback}cancel or resume)`,
   };
 }
 

@@ -32,9 +32,10 @@ const CHECK_NODE =
   "Read the node's log. A failed check undoes the upgrade; after a fork or a breaking migration it may stall instead.";
 const READ_NODE_LOG = "Read the node's log.";
 const RESUME = 'Resume only if the release is not the cause.';
+const RETRY = 'If it is not, retry those nodes (hoodctl rollout retry), or resume without them.';
 const INVESTIGATE = {
-  next: `See why they failed (hoodctl rollout logs), then roll back or cancel. ${RESUME}`,
-  withoutRollback: `See why they failed (hoodctl rollout logs), then cancel. ${RESUME}`,
+  next: `See why they failed (hoodctl rollout logs). If the release is the cause, roll back or cancel. ${RETRY}`,
+  withoutRollback: `See why they failed (hoodctl rollout logs). If the release is the cause, cancel. ${RETRY}`,
 };
 const CANARY = {
   next: `See what happened to the canary (hoodctl rollout nodes), then cancel or roll back. ${RESUME}`,
