@@ -44,13 +44,14 @@ export async function awaitKeyCheck(service: ManagedService, { onProgress, needs
   );
 }
 
-/** Whether an upgrade has had a validator down while no agent ran, so that its standby may have taken over. */
+/** Whether an upgrade has had a validator down while no agent ran or reached it, so that its standby may have taken over. */
 export async function wasInterrupted(service: ManagedService): Promise<boolean> {
   if (!service.isValidator) return false;
   const boot = await bootId();
   const { state, sinceMs, downInBootId = boot } = await service.stored();
   // A failover takes only seconds, and nobody could stop the node on a host that was off.
-  return state === 'restart' && (downInBootId !== boot || performance.timeOrigin - sinceMs > LONG_DOWN_MS);
+  const wasAway = downInBootId !== boot || performance.timeOrigin - sinceMs > LONG_DOWN_MS;
+  return state === 'restart' && (wasAway || service.wasOutOfReach);
 }
 
 /** The key that a release has cost the node, if its next start would load that again. */

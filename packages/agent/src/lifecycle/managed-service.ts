@@ -96,6 +96,8 @@ export interface Observed {
 /** A component's service with its run intent. Only one piece of the agent's work may observe it at a time. */
 export class ManagedService {
   readonly parts: ServiceParts;
+  /** This attempt has waited so long for its host that a person may have given the node up, without a way to stop it. */
+  wasOutOfReach = false;
   #observedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: ServiceParts) {

@@ -70,6 +70,16 @@ describe('a release that exits at its start', () => {
   });
 });
 
+it.each([
+  ['is finished at a fork', AT_FORK, Outcome.COMPLETED],
+  ['is undone where the old release can run', {}, Outcome.ROLLED_BACK],
+])('a swap whose agent returns a day after its deadline %s', async (_, fields, outcome) => {
+  const { agent } = await validator();
+  await agent.dieAt('before:reload_daemon', UPGRADE, fields);
+  agent.clockAheadMs = 24 * 3_600_000;
+  expect(await agent.resume()).toMatchObject({ outcome });
+});
+
 describe('a release that crashes in its health check, under a service manager that gives up', () => {
   async function crashed(fields, isValidator = false) {
     const scene = await validator();

@@ -35,7 +35,7 @@ import { PreparedSwaps } from './staging/prepared-swaps.ts';
 import type { StagedCommand } from './staging/staged-commands.ts';
 import { type Staging, upgradeOf } from './staging/staging.ts';
 
-/** After this time, an interrupted swap at a height is undone instead of resumed. */
+/** The deadline of a swap at a height. One that has begun is finished even after it. */
 const ACTIVATION_MS = 3_600_000;
 
 /** The handler's callbacks. Results are saved before they are reported. */

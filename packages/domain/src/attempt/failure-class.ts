@@ -202,6 +202,24 @@ export function isPermanentError(code: string | null): boolean {
   return code !== null && (Object.hasOwn(SETUP_ERRORS, code) || failureClassOf(null, code) === 'artifact');
 }
 
+/** Whether the service manager or the container engine did not answer. An undo needs it as much as the upgrade does. */
+export function isOutageError(code: string): boolean {
+  return code === 'systemd_unreachable' || code === 'reload_failed' || code === 'engine_unreachable';
+}
+
+const PASSING_ERRORS: readonly string[] = [
+  'action_timeout',
+  'download_failed',
+  'internal_error',
+  'io_error',
+  'journal_unreadable',
+] satisfies AgentErrorCode[];
+
+/** Whether the same step may succeed a moment later. A full disk needs a person, who is better called at once. */
+export function mayPassByItself(code: string): boolean {
+  return isOutageError(code) || PASSING_ERRORS.includes(code);
+}
+
 /** Whether a download's HTTP error is permanent. GitHub answers 403 when its rate limit is used up. */
 export function isPermanentHttpStatus(status: number, rateLimited: boolean): boolean {
   if (status === 403) return !rateLimited;

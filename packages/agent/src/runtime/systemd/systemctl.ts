@@ -20,6 +20,9 @@ const COMMAND_TIMEOUT_MS = 5_000;
 const COMMAND_RETRY_MS = 200;
 const WHOLE_UNIT = [...new Set([...UNIT_PROPERTIES, ...UNIT_SETTINGS])];
 const SUCCESS: Called = { code: 0, stdout: '', stderr: '' };
+/** What `systemctl` says while systemd restarts or the host shuts down. */
+const AWAY =
+  /Failed to connect to .*bus|Transport endpoint|Connection reset by peer|disconnected from message bus|Transaction .* is destructive/;
 
 type JobMode = 'replace' | 'ignore-dependencies';
 
@@ -84,8 +87,10 @@ export class Systemctl {
 
   /** Starts or stops a unit and waits for its job. An abort stops the wait, but not the job. */
   async run(verb: 'start' | 'stop', unit: string, signal: AbortSignal): Promise<Called> {
-    const answer = verb === 'stop' ? await this.#bus?.stop(unit, signal) : undefined;
-    return typeof answer === 'object' ? jobOutcome(unit, answer.value) : this.#runVerb(verb, unit, signal);
+    if (verb === 'start') return this.#runVerb(verb, unit, signal);
+    const answer = await this.#bus?.stop(unit, signal);
+    if (typeof answer === 'object') return jobOutcome(unit, answer.value);
+    return unlessAway(await this.#runVerb(verb, unit, signal));
   }
 
   /** Clears a unit's failed state and its counts of starts and restarts. A unit that is not loaded has none. */
@@ -174,7 +179,7 @@ export class Systemctl {
       const answer = await this.#bus?.queueStart(unit, jobMode, patience);
       if (answer === 'lost') return null;
       if (typeof answer === 'object') return SUCCESS;
-      return await this.call('systemctl', args, patience);
+      return unlessAway(await this.call('systemctl', args, patience));
     } catch (error) {
       if (patience.aborted) return null;
       throw error;
@@ -222,6 +227,12 @@ function jobOutcome(unit: string, result: string): Called {
   if (result === 'done' || result === 'skipped') return SUCCESS;
   const how = { canceled: 'canceled', timeout: 'timed out' }[result] ?? `failed with result '${result}'`;
   return { code: 1, stdout: '', stderr: `Job for ${unit} ${how}.` };
+}
+
+/** @throws RuntimeError `systemd_unreachable` for a refusal that has nothing to do with the unit */
+function unlessAway(called: Called): Called {
+  if (called.code !== 0 && AWAY.test(called.stderr)) throw unreachable(called.stderr.trim());
+  return called;
 }
 
 function unreachable(said: string, cause?: unknown): RuntimeError {

@@ -272,6 +272,7 @@ function fakeHooks(host: FakeHost, beforeCall: BeforeCall): HookRunner {
         beforeCall(`hook ${name}: ${command.join(' ')}`);
         return { code: 0, killedBy: null, timedOut: false, output: 'done', ...host.commandEnds.shift() };
       } catch (error) {
+        if (error instanceof RuntimeError) throw error; // the runtime has failed, not the command
         return { code: 1, killedBy: null, timedOut: false, output: String(error) };
       }
     },

@@ -26,7 +26,7 @@ import { Staging } from '../../upgrade/staging/staging.ts';
 import { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
 import { NEVER } from '../chain-data.ts';
 import { FakeHost } from '../fake/fake-host.ts';
-import { FakeRuntime } from '../fake/fake-runtime.ts';
+import { type BeforeCall, FakeRuntime } from '../fake/fake-runtime.ts';
 
 export type Fields = Omit<Exclude<MessageInitShape<typeof UpgradePayloadSchema>, { $typeName: string }>, '$typeName'>;
 
@@ -39,6 +39,7 @@ export class ConfigAgent {
   readonly differences: HostDifference[] = [];
   momentWait: MomentWait | null = null;
   clockAheadMs = 0;
+  beforeCall: BeforeCall | undefined;
   keys: KeyWatch | undefined;
   firstContact: (() => Promise<boolean>) | undefined;
   watchDuring: RunEnvironment['watchDuring'];
@@ -151,7 +152,7 @@ export class ConfigAgent {
       hostDifferences: async () => this.differences,
       keys: this.keys,
       momentWait: () => this.momentWait,
-      runtime: new FakeRuntime(this.host),
+      runtime: new FakeRuntime(this.host, (method) => this.beforeCall?.(method)),
     };
     const results: CommandResult[] = [];
     const reports = { onProgress: () => undefined, onResult: (result: CommandResult) => results.push(result) };

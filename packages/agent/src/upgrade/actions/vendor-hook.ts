@@ -19,6 +19,7 @@ export function vendorHookAction(hook: VendorHook): UpgradeAction {
     name: hookStepName(hook),
     timeoutMs: () => hook.timeoutMs + HOOK_END_MS,
     isAlreadyDone: async () => false, // the agent cannot know what a hook's result looks like
+    runsOnce: !hook.repeatable,
     execute: async (params) => {
       const { runtime, inDoubt } = params;
       if (inDoubt) await runtime.hooks.end(hook.name); // it may have outlived the agent that started it

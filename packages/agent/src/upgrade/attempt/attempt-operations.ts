@@ -311,7 +311,8 @@ export class AttemptOperations {
     const { operation } = order.request;
     const isUndoRetried = record.outcome === null && record.progress.direction === 'undo';
     if (operation === 'CONFIRM' && !isUndoRetried) return this.#confirm(order, record);
-    if (record.cosmovisor !== undefined) return this.#run(record, order); // Cosmovisor ignores the deadline
+    // Cosmovisor ignores the deadline, and the old release cannot pass a fork however late it is.
+    if (record.cosmovisor !== undefined || order.request.purpose === 'fork') return this.#run(record, order);
     const { direction } = record.progress;
     const { changes } = await stepsOf({ ...this.#environment, ...order, record });
     const unfinished = direction === 'forward' && !wentAllTheWay(record.progress, changes);

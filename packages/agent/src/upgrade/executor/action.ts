@@ -59,6 +59,8 @@ export interface UpgradeAction {
    */
   readonly precondition?: (params: ActionParams) => Promise<void>;
   readonly execute: (params: ActionParams) => Promise<void>;
+  /** `execute` may do harm if it runs twice, so an outage fails it. */
+  readonly runsOnce?: boolean;
   /** Safe when `execute` ran fully, partly, twice or not at all. A no-op says why. */
   readonly compensate: (params: ActionParams) => Promise<void>;
   /**
@@ -115,7 +117,7 @@ export interface ActionParams {
   /** Checksum of what gets installed, as soon as it is known: an archive's member differs from the archive. */
   readonly installedChecksum: string | null;
   /**
-   * The record has this action's intent but no result, so the agent died during it. The host may show half-done work,
+   * The record has this action's intent but no result, so the agent died or lost the runtime during it. The host may show half-done work,
    * and someone may have started the node since.
    */
   readonly inDoubt: boolean;

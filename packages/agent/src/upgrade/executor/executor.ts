@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { isOutageError, mayPassByItself } from '@hoodcloud/domain/attempt/failure-class';
 import { phaseOfStep, type UpgradePhase } from '@hoodcloud/domain/state/upgrade-phase';
 import { describeError } from '../../errors/agent-error.ts';
 import type { DiskReserve } from '../../host/disk-reserve.ts';
@@ -13,9 +13,8 @@ import {
   type StepState,
   wentAllTheWay,
 } from './attempt-progress.ts';
+import { Patience, type Repeat } from './patience.ts';
 import { repeatingReports, UNDO_TIMEOUT_MS, withinBudget, withUndoTimeouts } from './time-limit.ts';
-
-const OUTAGE_RETRY_MS = 500;
 
 export type ExecutionOutcome = 'completed' | 'rolled_back' | 'failed_rollback';
 
@@ -65,8 +64,9 @@ export function execute(execution: Execution): Promise<ExecutionOutcome> {
 
 async function runOrUndo(execution: Execution): Promise<ExecutionOutcome> {
   const { progress } = execution;
+  const patience = new Patience(execution.params.service, execution.now);
   if (progress.direction === 'forward') {
-    const failure = await goForward(execution);
+    const failure = await goForward(execution, patience);
     if (failure === null || (await execution.keepsChanges?.(failure))) return 'completed';
     progress.direction = 'undo';
     progress.failure = failure;
@@ -74,24 +74,27 @@ async function runOrUndo(execution: Execution): Promise<ExecutionOutcome> {
   }
   await execution.faultPoint('before-undo');
   await execution.beforeUndo();
-  return withUndoTimeouts(() => goBack(execution));
+  return withUndoTimeouts(() => goBack(execution, patience));
 }
 
 /** @returns the failure; null when the last action is done */
-async function goForward(execution: Execution): Promise<AttemptFailure | null> {
+async function goForward(execution: Execution, patience: Patience): Promise<AttemptFailure | null> {
   if (wentAllTheWay(execution.progress, execution.actions)) return null; // may be reported already, so never undo it
   for (const action of execution.actions) {
     const found = entryOf(execution, action)?.state;
     if (found === 'executed' || found === 'already_done') continue;
-    const inDoubt = found === 'intended';
-    const entry = begin(execution, action, 'intended');
+    const step = (): Promise<void> =>
+      patience.with(
+        () => takeStep(execution, action),
+        (error) => repeatForward(execution, action, describeError(error).code),
+        reporter(execution, action),
+      );
     try {
-      const step = (): Promise<StepState> => takeStep(execution, action, entry, inDoubt);
-      const state = await (leavesNodeAlone(execution, action) ? execution.params.service.whileWatched(step) : step());
-      end(execution, entry, state, null);
+      await (leavesNodeAlone(execution, action) ? execution.params.service.whileWatched(step) : step());
     } catch (error) {
       const { code, message } = describeError(error);
-      end(execution, entry, 'failed', message);
+      const entry = entryOf(execution, action);
+      if (entry !== undefined) end(execution, entry, 'failed', message);
       return { code, message, action: action.name };
     }
   }
@@ -103,12 +106,30 @@ function leavesNodeAlone({ actions }: Execution, action: UpgradeAction): boolean
   return actions.slice(0, actions.indexOf(action) + 1).every(({ name }) => name !== 'stop_node');
 }
 
-async function takeStep(
-  execution: Execution,
-  action: UpgradeAction,
-  entry: StepEntry,
-  inDoubt: boolean,
-): Promise<StepState> {
+/** A step is repeated where an undo cannot help: the old release has halted for its fork, or cannot be started either. */
+function repeatForward(execution: Execution, action: UpgradeAction, code: string): Repeat {
+  if (action.runsOnce) return 'never';
+  // The staging and the preparation of a fork have no stop, and must not keep its swap waiting.
+  const isSwap = execution.params.purpose === 'fork' && execution.actions.some(({ name }) => name === 'stop_node');
+  if (isSwap) return mayPassByItself(code) ? 'patiently' : 'never';
+  // The stop itself is not, because the moment that was chosen for it has passed.
+  const isDown = action.name !== 'stop_node' && !leavesNodeAlone(execution, action);
+  return isDown && isOutageError(code) ? 'patiently' : 'never';
+}
+
+function repeatUndo(error: unknown): Repeat {
+  if (error instanceof RuntimeOutage) return 'endlessly';
+  return isOutageError(describeError(error).code) ? 'patiently' : 'never';
+}
+
+function reporter(execution: Execution, action: UpgradeAction): (note: string) => void {
+  return (note) => paramsOf(execution, action, new AbortController().signal, true).onProgress(0, note);
+}
+
+/** A step that has failed is repeated as it would be after a crash. */
+async function takeStep(execution: Execution, action: UpgradeAction): Promise<void> {
+  const inDoubt = entryOf(execution, action)?.state === 'intended';
+  const entry = begin(execution, action, 'intended');
   // One write saves the previous action's result and this action's intent. The read-only check runs concurrently
   // with it, because between stop and start every wait is downtime.
   const intentWritten = action.leavesNothingInDoubt?.(execution.params) ? undefined : execution.save();
@@ -116,7 +137,7 @@ async function takeStep(
   await execution.faultPoint(`before:${action.name}`);
   const state = isDone ? foundDone(inDoubt) : await run(execution, action, entry, inDoubt);
   await execution.faultPoint(`after:${action.name}`);
-  return state;
+  end(execution, entry, state, null);
 }
 
 /** A completion is reported only once it is on disk, because a crash would otherwise lose it. */
@@ -179,7 +200,7 @@ async function run(
 }
 
 /** Undoes the started actions in reverse, including the one that failed, but not those that were already done. */
-async function goBack(execution: Execution): Promise<ExecutionOutcome> {
+async function goBack(execution: Execution, patience: Patience): Promise<ExecutionOutcome> {
   const { progress, reserve } = execution;
   delete progress.waitsForDisk;
   let isFirst = true;
@@ -192,7 +213,7 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
     isFirst = false;
     await execution.faultPoint(`before-undo:${action.name}`);
     try {
-      await throughOutages(() => undoMakingRoom(execution, action));
+      await patience.with(() => undoMakingRoom(execution, action), repeatUndo, reporter(execution, action));
     } catch (error) {
       end(execution, entry, 'compensate_failed', describeError(error).message);
       // A node that cannot write fails to start with an error of its own, so the disk is checked too.
@@ -211,17 +232,6 @@ async function goBack(execution: Execution): Promise<ExecutionOutcome> {
   }
   await saveDuringRollback(execution);
   return 'rolled_back';
-}
-
-async function throughOutages(work: () => Promise<void>): Promise<void> {
-  for (;;) {
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof RuntimeOutage)) throw error;
-      await sleep(OUTAGE_RETRY_MS);
-    }
-  }
 }
 
 /** Ballast is freed as late as possible, because another process may take the space at once. */

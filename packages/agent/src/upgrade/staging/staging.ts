@@ -255,13 +255,21 @@ export class Staging {
     return { ...armed, aside };
   }
 
-  /** Cleans up after an upgrade: the staged release is either installed or no longer useful. */
+  /**
+   * Cleans up after an upgrade: the staged release is either installed or no longer useful. It never rejects, because
+   * the upgrade would then be reported as refused.
+   */
   async used(component: Component): Promise<void> {
-    const staged = await this.#orders.of(component.binaryName);
-    if (staged === null) return;
-    if (!(await component.runtime.isArtifactInstalled(staged.installedChecksum)))
-      return this.#discard(staged, component);
-    await this.#orders.forget(component.binaryName);
+    const { binaryName, runtime } = component;
+    try {
+      const staged = await this.#orders.of(binaryName);
+      if (staged === null) return;
+      // A runtime that does not answer could not discard it either.
+      const isInstalled = await runtime.isArtifactInstalled(staged.installedChecksum).catch(() => true);
+      await (isInstalled ? this.#orders.forget(binaryName) : this.#discard(staged, component));
+    } catch (err) {
+      this.#environment.log.warn({ err, component: binaryName }, 'could not clean up a staged release');
+    }
   }
 
   /** The Cosmovisor state that staging found for this UPGRADE's release. A different staged release is discarded. */
