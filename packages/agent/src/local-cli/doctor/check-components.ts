@@ -96,7 +96,8 @@ async function tryEndpoint(
   if (problem === null) return ok(check, `${origin} answers`);
   const found = `${origin} ${problem}`;
   if (name === 'reference') return warning(check, found, 'check that server, or correct the endpoint in agent.yaml');
-  if (status?.state !== 'running') {
+  if (status === null || status.held) return warning(check, found, 'see the findings about its runtime and its hold');
+  if (status.state !== 'running') {
     // It may be a former validator, and no other way to start it looks for a second signer.
     const start = `hoodcloud-agent start-node ${config.binary_name}`;
     const todo = `the node is not running, and \`hoodcloud-agent status\` says if it must stay down; if it should run: ${start}`;

@@ -177,6 +177,13 @@ it('advises only the start that checks for a second signer', async () => {
   expect(findings.map(({ todo }) => todo)).toEqual([expect.stringMatching(/must stay down.*start-node node\b/)]);
 });
 
+it('advises no start of a node that is held down', async () => {
+  const [component] = host.config.components;
+  const config = { ...component, endpoints: { rpc: { url: 'http://127.0.0.1:1' } }, metrics_url: null };
+  for (const status of [{ state: 'stopped', held: true }, null])
+    expect((await checkEndpoints({ components: [{ config, status }] }))[0].todo).not.toContain('start-node');
+});
+
 it('reports that the agent is not running', async () => {
   await host.stopAgent();
   expect(await examineHost(host.config)).toContainEqual(
