@@ -1,5 +1,6 @@
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { forkReadinessText } from '@hoodcloud/contracts/http/view-text';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadPrecedents } from '../auto-upgrades/load-history.ts';
@@ -91,6 +92,14 @@ describe('a node that is down through a fork', () => {
     const patch = await chain.start('v2.0.1', 'c');
     expect(await chain.rows(patch)).toMatchObject([OFFERED, { status: 'skipped', status_reason: 'fork_not_crossed' }]);
     expect(await rowOfB(fork)).toMatchObject(KEPT);
+  });
+
+  it('is waited for while its runtime does not answer, because it may be in its swap', async () => {
+    const { chain, b, cross, rowOfB } = await pair({ height: FORK_HEIGHT - 7 });
+    const fork = await chain.start('v2.0.0', 'b', FORK);
+    await sql('update node_components set health_error = $2 where node_id = $1', b, `${UNREADABLE}Docker is away`);
+    await cross(fork);
+    expect([(await rowOfB(fork)).status, (await detail(fork)).status]).toEqual(['pending', 'running']);
   });
 
   it.each([true, false])('is a problem if nothing signs in its place (crashed: %s)', async (crashed) => {

@@ -28,7 +28,8 @@ export async function followStoppedNodes(db: Database): Promise<void> {
        and (rn.status = 'pending' or rn.status = 'skipped' and rn.status_reason in ('stopped_before_fork', 'retry_by_operator'))
      group by r.id`.execute(db);
   for (const { id, chain, swapped } of rows) {
-    const behind = (await loadUncrossedForks(db, chain)).filter(({ rollout }) => rollout.id === id);
+    // A node that cannot be read may be in its swap.
+    const behind = (await loadUncrossedForks(db, chain)).filter((one) => one.rollout.id === id && !one.isUnreadable);
     const positions = new Map(behind.map(({ nodeId, position }) => [nodeId, position]));
     if (positions.size + swapped.length === 0) continue;
     await db.transaction().execute(async (tx) => {
