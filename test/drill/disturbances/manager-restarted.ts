@@ -7,7 +7,7 @@ export const disturbance: Disturbance = {
   circumstances: ['impaired', 'interrupted'],
   seconds: 0,
   async begin(run, host) {
-    await host.sh(run.fleet.runtime.restartManager);
+    await host.sh(run.fleet.runtime.restartManager(15));
     return undefined;
   },
 };

@@ -35,8 +35,8 @@ export interface Runtime {
   readonly kill: string;
   /** The node dies, and is then kept from starting by itself. */
   readonly failAndDisable: string;
-  /** The service manager fails its requests for a quarter of a minute, as while its package is upgraded. */
-  readonly restartManager: string;
+  /** The service manager fails its requests for that long, as while its package is upgraded. */
+  restartManager(seconds: number): string;
   /** Ends as soon as the agent keeps the node from starting. */
   readonly awaitHold: string;
 }
@@ -65,7 +65,7 @@ export function systemd(forkd: Forkd, site: ReleaseSite): Runtime {
     failAndDisable: `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' >${dropIn}/give-up.conf
       ${disable}; ${kill}
       sleep 1; rm ${dropIn}/give-up.conf; systemctl daemon-reload`,
-    restartManager: `timeout 15 sh -c 'while :; do systemctl daemon-reexec; done' || true`,
+    restartManager: (seconds) => `timeout ${seconds} sh -c 'while :; do systemctl daemon-reexec; done' || true`,
     awaitHold: `until [ -e /var/lib/hoodcloud/hold/${unit} ]; do sleep 0.01; done`,
   };
 }
@@ -114,7 +114,7 @@ export async function compose(forkd: Forkd, lab: HostLab, registry: TestRegistry
     neverRestart: `sed -i '/restart:/d' ${COMPOSE_FILE}; docker-compose -f ${COMPOSE_FILE} up -d`,
     kill,
     failAndDisable: `${disable}; ${kill}`,
-    restartManager: 'systemctl stop docker.socket docker.service; sleep 15; systemctl start docker.service',
+    restartManager: (seconds) => `systemctl stop docker.socket docker; sleep ${seconds}; systemctl start docker`,
     awaitHold: `until grep -qs 'heldPolicy": *{' /var/lib/hoodcloud/docker/forkd/service.json; do sleep 0.05; done`,
   };
 }

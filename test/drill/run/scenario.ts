@@ -38,7 +38,7 @@ export interface Disturbance extends Part {
   readonly needsRollout?: true;
   /** It is over before the operation, or meets a step that all share. `failover` gives the others a failed-over fleet. */
   readonly patchOnly?: true;
-  /** Elsewhere an undo is the right answer to it, which the bad releases already cover. */
+  /** Elsewhere an undo is the right answer to it, which the bad releases already cover, or a shorter one does as well. */
   readonly forkOnly?: true;
   /** What the properties must allow for while it lasts. Of one that hits a host, they hold for that host only. */
   readonly circumstances: readonly Circumstance[];

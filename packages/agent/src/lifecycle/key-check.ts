@@ -51,7 +51,13 @@ export async function wasInterrupted(service: ManagedService): Promise<boolean> 
   const { state, sinceMs, downInBootId = boot } = await service.stored();
   // A failover takes only seconds, and nobody could stop the node on a host that was off.
   const wasAway = downInBootId !== boot || performance.timeOrigin - sinceMs > LONG_DOWN_MS;
-  return state === 'restart' && (wasAway || service.wasOutOfReach);
+  return state === 'restart' ? wasAway || service.wasOutOfReach : hasDiedOutOfReach(service);
+}
+
+/** It had been started, and went down with its service manager. */
+async function hasDiedOutOfReach(service: ManagedService): Promise<boolean> {
+  if (!service.wasOutOfReach || !(await service.shouldRun())) return false;
+  return (await service.parts.runtime.status()).state === 'stopped';
 }
 
 /** The key that a release has cost the node, if its next start would load that again. */
@@ -78,7 +84,7 @@ export async function confirmNoTakeover(
   const waitMs = cause === STARTED_IN_HOLD ? BY_HAND_MS : AFTER_INTERRUPTION_MS;
   // Only a running agent has a connection.
   const answer = firstContact ? await askAboutKey(service, waitMs, onProgress, wasTakenOver) : 'none';
-  if (answer !== 'free' && (await service.current()).state === 'restart')
+  if (answer !== 'free' && ((await service.current()).state === 'restart' || (await hasDiedOutOfReach(service))))
     await service.set(service.ban ? 'duplicate_key' : 'unconfirmed', service.ban?.holder ?? cause);
   return answer === 'free';
 }

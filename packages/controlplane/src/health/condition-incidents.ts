@@ -1,7 +1,7 @@
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { alertOf } from '@hoodcloud/domain/node-health/node-alerts';
 import { missesForLackOfBlocks, problemOf } from '@hoodcloud/domain/node-health/node-conditions';
-import { messageOf } from '@hoodcloud/domain/reasons/reasons';
+import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import { groupBy } from '../db/batched.ts';
 import type { Db } from '../db/database.ts';
@@ -12,6 +12,9 @@ import type { ChainEvaluators } from './chain-evaluators.ts';
 import { haltFindings, hostFindings } from './outage-findings.ts';
 import { hostOf, loadSuspects, type Suspect } from './suspects.ts';
 import { ACTOR, isInDoubt, type Surroundings, validatorFindings } from './validator-findings.ts';
+
+/** Longer than a restart of Docker. */
+const RUNTIME_AWAY_MS = 60_000;
 
 /** Keeps incidents open for the conditions of chains and nodes. It sees them together, so that one cause is one page. */
 export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: ChainEvaluators): Reconciler {
@@ -61,8 +64,10 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
 function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutOff: readonly Suspect[]): Finding[] {
   const { id, name, conditions } = node;
   const alert = alertOf(conditions);
+  const isChanging = node.inMaintenance || node.isRestarting;
+  if (isChanging && alert?.when === 'runtime_unreadable') return [waitingUpgrade(db, node, alert.reason)];
   const hasOtherIncident = isInDoubt(node) || node.hasUpgradePage || haltedChains.has(node.chain);
-  const isPlanned = node.inMaintenance || node.isRestarting || node.downAs === 'standby';
+  const isPlanned = isChanging || node.downAs === 'standby';
   if (alert === null || hasOtherIncident || isPlanned) return [];
   // A node that has never answered is being set up.
   const severity = node.height === null ? 'warning' : alert.severity;
@@ -81,6 +86,20 @@ function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutO
       isAccepted: async (resolved) => !(await wasHealthySince(db, resolved)),
     },
   ];
+}
+
+/** Its agent waits without a limit, so no failure will report this. */
+function waitingUpgrade(db: Db, { id, name }: Suspect, why: Reason): Finding {
+  return {
+    category: 'node_unhealthy',
+    severity: 'critical',
+    nodeId: id,
+    dedupeKey: `node_unhealthy:${id}:critical`,
+    summary: `${name} may be down in the middle of an upgrade. ${messageOf(why)} Repair that runtime, such as systemd or Docker. The upgrade then continues by itself.`,
+    reason: why,
+    lastsMs: RUNTIME_AWAY_MS,
+    isAccepted: async (resolved) => !(await wasHealthySince(db, resolved)),
+  };
 }
 
 async function wasHealthySince(db: Db, { node_id, created_at }: StoredIncident): Promise<boolean> {

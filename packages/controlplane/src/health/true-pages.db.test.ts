@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -103,6 +104,21 @@ it('the page for an earlier outage of a host does not hide its next one', async 
     .where('id', '=', id)
     .execute();
   expect(await pages(first, 60)).toMatchObject([{ category: 'host_offline' }]);
+});
+
+it.each([{}, validator('AA')])('an upgrade that waits for its runtime is a page (%#)', async (report) => {
+  const node = await aNode(report);
+  await node.set({
+    state: 'maintenance',
+    maintenance_owner: await insertRollout(fixture.db, { chain_profile_id: chain }),
+  });
+  await node.report({ ...STOPPED, metricsError: `${UNREADABLE}Docker is away` });
+  expect(await pages(node, 45)).toEqual([]);
+  expect(await pages(node, 60)).toMatchObject([
+    { category: 'node_unhealthy', severity: 'critical', summary: expect.stringContaining('continues by itself') },
+  ]);
+  await node.report(report);
+  expect(await pages(node, 0)).toEqual([]);
 });
 
 it('many hosts that fall silent together are one page', async () => {

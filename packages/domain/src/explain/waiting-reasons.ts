@@ -34,8 +34,8 @@ const READ_NODE_LOG = "Read the node's log.";
 const RESUME = 'Resume only if the release is not the cause.';
 const RETRY = 'If it is not, retry those nodes (hoodctl rollout retry), or resume without them.';
 const INVESTIGATE = {
-  next: `See why they failed (hoodctl rollout logs). If the release is the cause, roll back or cancel. ${RETRY}`,
-  withoutRollback: `See why they failed (hoodctl rollout logs). If the release is the cause, cancel. ${RETRY}`,
+  next: `See why they failed (hoodctl rollout nodes, and rollout logs). If the release is the cause, roll back or cancel. ${RETRY}`,
+  withoutRollback: `See why they failed (hoodctl rollout nodes, and rollout logs). If the release is the cause, cancel. ${RETRY}`,
 };
 const CANARY = {
   next: `See what happened to the canary (hoodctl rollout nodes), then cancel or roll back. ${RESUME}`,

@@ -350,7 +350,7 @@ export interface ArtifactHandle {
 /** A runtime operation failed; `message` is shown to the operator. */
 export class RuntimeError extends AgentError {}
 
-/** A runtime on another machine did not answer. An undo waits until it is back, however long that takes. */
+/** A runtime on another machine did not answer. Its adapter may still know the status. */
 export class RuntimeOutage extends RuntimeError {}
 
 /** The runtime has no usable definition of the service. Its processes may still run. */

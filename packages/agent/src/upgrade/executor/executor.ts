@@ -4,7 +4,6 @@ import { describeError } from '../../errors/agent-error.ts';
 import type { DiskReserve } from '../../host/disk-reserve.ts';
 import type { FaultPoint } from '../../host/fault-point.ts';
 import { isDiskFull, isDiskTrouble } from '../../host/host-error.ts';
-import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 import type { ActionParams, UpgradeAction } from './action.ts';
 import {
   type AttemptFailure,
@@ -13,7 +12,7 @@ import {
   type StepState,
   wentAllTheWay,
 } from './attempt-progress.ts';
-import { Patience, type Repeat } from './patience.ts';
+import { Patience } from './patience.ts';
 import { repeatingReports, UNDO_TIMEOUT_MS, withinBudget, withUndoTimeouts } from './time-limit.ts';
 
 export type ExecutionOutcome = 'completed' | 'rolled_back' | 'failed_rollback';
@@ -83,12 +82,7 @@ async function goForward(execution: Execution, patience: Patience): Promise<Atte
   for (const action of execution.actions) {
     const found = entryOf(execution, action)?.state;
     if (found === 'executed' || found === 'already_done') continue;
-    const step = (): Promise<void> =>
-      patience.with(
-        () => takeStep(execution, action),
-        (error) => repeatForward(execution, action, describeError(error).code),
-        reporter(execution, action),
-      );
+    const step = (): Promise<void> => patiently(execution, patience, action, takeStep);
     try {
       await (leavesNodeAlone(execution, action) ? execution.params.service.whileWatched(step) : step());
     } catch (error) {
@@ -107,23 +101,27 @@ function leavesNodeAlone({ actions }: Execution, action: UpgradeAction): boolean
 }
 
 /** A step is repeated where an undo cannot help: the old release has halted for its fork, or cannot be started either. */
-function repeatForward(execution: Execution, action: UpgradeAction, code: string): Repeat {
-  if (action.runsOnce) return 'never';
+function mayRepeat(execution: Execution, action: UpgradeAction, code: string): boolean {
   // The staging and the preparation of a fork have no stop, and must not keep its swap waiting.
-  const isSwap = execution.params.purpose === 'fork' && execution.actions.some(({ name }) => name === 'stop_node');
-  if (isSwap) return mayPassByItself(code) ? 'patiently' : 'never';
+  if (!(execution.undo ?? execution.actions).some(({ name }) => name === 'stop_node')) return false;
+  if (execution.progress.direction === 'undo') return isOutageError(code);
+  if (action.runsOnce) return false;
+  if (execution.params.purpose === 'fork') return mayPassByItself(code);
   // The stop itself is not, because the moment that was chosen for it has passed.
-  const isDown = action.name !== 'stop_node' && !leavesNodeAlone(execution, action);
-  return isDown && isOutageError(code) ? 'patiently' : 'never';
+  return action.name !== 'stop_node' && !leavesNodeAlone(execution, action) && isOutageError(code);
 }
 
-function repeatUndo(error: unknown): Repeat {
-  if (error instanceof RuntimeOutage) return 'endlessly';
-  return isOutageError(describeError(error).code) ? 'patiently' : 'never';
-}
-
-function reporter(execution: Execution, action: UpgradeAction): (note: string) => void {
-  return (note) => paramsOf(execution, action, new AbortController().signal, true).onProgress(0, note);
+function patiently(
+  execution: Execution,
+  patience: Patience,
+  action: UpgradeAction,
+  work: typeof takeStep,
+): Promise<void> {
+  return patience.with(
+    () => work(execution, action),
+    (code) => mayRepeat(execution, action, code),
+    (note) => paramsOf(execution, action, new AbortController().signal, true).onProgress(0, note),
+  );
 }
 
 /** A step that has failed is repeated as it would be after a crash. */
@@ -213,7 +211,7 @@ async function goBack(execution: Execution, patience: Patience): Promise<Executi
     isFirst = false;
     await execution.faultPoint(`before-undo:${action.name}`);
     try {
-      await patience.with(() => undoMakingRoom(execution, action), repeatUndo, reporter(execution, action));
+      await patiently(execution, patience, action, undoMakingRoom);
     } catch (error) {
       end(execution, entry, 'compensate_failed', describeError(error).message);
       // A node that cannot write fails to start with an error of its own, so the disk is checked too.

@@ -68,14 +68,39 @@ describe('a service manager that is away for a moment', () => {
 
 describe('a service manager that is away for long', () => {
   it.each([{}, AT_FORK])('leaves a validator down whose key nobody confirms, in %o', async (fields) => {
-    const { agent, host, begin } = await outage('before:reload_daemon', 'engine_unreachable', 40);
+    const { agent, host, begin } = await outage('before:reload_daemon', 'engine_unreachable', 120);
     expect(await agent.send(UPGRADE, fields, begin)).toMatchObject(STAYED_DOWN);
     expect([host.installed, host.process]).toEqual([agent.target, null]);
   });
 
-  it('ends the attempt, so that a person is called', async () => {
-    const { agent, begin } = await outage('before:reload_daemon', 'engine_unreachable', 120);
-    expect(await agent.send(UPGRADE, {}, begin)).toMatchObject({ errorCode: 'engine_unreachable' });
+  it('does not restart a validator unconfirmed that has died with it just after its start', async () => {
+    const { agent, host, fail, begin } = await outage('started', 'engine_unreachable', 120);
+    let looks = 0;
+    agent.beforeCall = (method) => {
+      // The first look after the start has seen it running.
+      if (method !== 'status' || host.process?.checksum !== agent.target || looks++ > 0) return;
+      agent.beforeCall = undefined;
+      void begin('started');
+      fail();
+      throw new RuntimeError('engine_unreachable', 'it is away');
+    };
+    await agent.send(UPGRADE, AT_FORK);
+    expect([agent.starts(), host.process, (await agent.service().stored()).state]).toEqual([1, null, 'unconfirmed']);
+  });
+
+  it('is waited for however long it is silent, because an undo needs it too', async () => {
+    const { agent, begin } = await outage('before:reload_daemon', 'engine_unreachable', 240);
+    expect(await agent.send(UPGRADE, {}, begin)).toMatchObject({ outcome: Outcome.COMPLETED });
+  });
+
+  it('fails the upgrade if it answers and still refuses, because nobody is paged for that', async () => {
+    const { agent } = await validator();
+    agent.beforeCall = (method) => {
+      if (method !== 'reloadDaemon') return;
+      agent.clockAheadMs += 50_000;
+      throw new RuntimeError('reload_failed', 'it refuses');
+    };
+    expect(await agent.send(UPGRADE, {})).toMatchObject({ outcome: Outcome.FAILED_ROLLBACK });
   });
 
   it('does not turn the result of a staged upgrade into a refusal, which says that nothing has changed', async () => {

@@ -1,20 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
 import { describeError } from '../../errors/agent-error.ts';
 import type { ManagedService } from '../../lifecycle/managed-service.ts';
+import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 
-/** Enough for a restart of Docker or systemd. Nobody is called meanwhile, although the node may be down. */
+/** Nobody is called meanwhile, although the node may be down. */
 const PATIENCE_MS = 90_000;
 /** After this time, somebody may have failed over. */
 const FAILOVER_MS = 15_000;
 const RETRY_MS = 500;
 
-/** For how long a step is repeated after an error: not at all, while the patience lasts, or until it works. */
-export type Repeat = 'never' | 'patiently' | 'endlessly';
-
 /** The time for which one execution repeats steps that have failed through no fault of the release. */
 export class Patience {
   readonly #service: ManagedService;
   readonly #now: () => number;
+  #waitedMs = 0;
   #usedMs = 0;
 
   constructor(service: ManagedService, now: () => number) {
@@ -22,23 +22,42 @@ export class Patience {
     this.#now = now;
   }
 
-  /** @throws the last error of `step` */
-  async with<T>(step: () => Promise<T>, after: (error: unknown) => Repeat, report: (note: string) => void): Promise<T> {
+  /**
+   * @param mayRepeat whether the step may be repeated after an error with this code
+   * @throws the last error of `step`
+   */
+  async with(
+    step: () => Promise<void>,
+    mayRepeat: (code: string) => boolean,
+    report: (note: string) => void,
+  ): Promise<void> {
     let failedAtMs: number | undefined;
     for (;;) {
       try {
         return await step();
       } catch (error) {
+        const { code, message } = describeError(error);
+        if (!mayRepeat(code)) throw error;
+        const isSilent = error instanceof RuntimeOutage || (await this.#isRuntimeSilent());
         const nowMs = this.#now();
         // The clock may be set back.
-        this.#usedMs += Math.max(RETRY_MS, nowMs - (failedAtMs ?? nowMs));
+        const passedMs = Math.max(RETRY_MS, nowMs - (failedAtMs ?? nowMs));
         failedAtMs = nowMs;
-        if (this.#usedMs >= FAILOVER_MS) this.#service.wasOutOfReach = true;
-        const repeat = after(error);
-        if (repeat === 'never' || (repeat === 'patiently' && this.#usedMs >= PATIENCE_MS)) throw error;
-        report(`trying again: ${describeError(error).message}`);
+        this.#waitedMs += passedMs;
+        if (this.#waitedMs >= FAILOVER_MS) this.#service.wasOutOfReach = true;
+        // To give up would leave the node down when the runtime is back. Heartbeats show its silence, which pages.
+        if (!isSilent) this.#usedMs += passedMs;
+        if (!isSilent && this.#usedMs >= PATIENCE_MS) throw error;
+        report(`trying again: ${message}`);
         await sleep(RETRY_MS);
       }
     }
+  }
+
+  #isRuntimeSilent(): Promise<boolean> {
+    return this.#service.parts.runtime.status().then(
+      () => false,
+      (error: unknown) => isOutageError(describeError(error).code),
+    );
   }
 }
