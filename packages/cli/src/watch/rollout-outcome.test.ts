@@ -67,3 +67,12 @@ it.each(['rollback', 'cancel'])('advises a retry of the failed nodes of a paused
   expect(outcomeOf(rolloutView(paused)).next).toContain('retry NODE');
   expect(/What to do.*/.exec(renderRollout(rolloutView(paused), new Date()))[0]).toContain('hoodctl rollout retry');
 });
+
+it('asks only for a resume once the failures of a pause have been retried', () => {
+  const status_reason = reasonView('failure_threshold_exceeded', { failed: 1 });
+  expect(outcomeOf(rolloutView({ status: 'paused', status_reason, why: [reasonView('failures_retried')] }))).toEqual({
+    exitCode: 3,
+    sentence: expect.stringContaining('retried since'),
+    next: `hoodctl rollout nodes ${ROLLOUT_ID}   (see how the retries have ended, then resume)`,
+  });
+});

@@ -51,6 +51,10 @@ function adviceOf(rollout: RolloutDetail, why: ReasonView | null): Omit<WatchEnd
   const order = (command: string) => `hoodctl rollout ${command} ${id}`;
   if (why?.code === 'not_started') return { sentence: 'Not started.', next: order('start') };
   if (why && status !== 'paused') return { sentence: why.sentence, next: order('approve') };
+  // The reason of a pause stays as it was stored.
+  const retried = rollout.why.find(({ code }) => code === 'failures_retried');
+  const check = `${order('nodes')}   (see how the retries have ended, then resume)`;
+  if (retried) return { sentence: `Paused. ${retried.sentence}`, next: check };
   const rollback = advisedControls(rollout).includes('rollback') ? 'rollback, ' : '';
   const retry = rollout.failed_nodes > 0 ? 'retry NODE, ' : '';
   const steps: Readonly<Record<string, string>> = {
