@@ -65,7 +65,8 @@ function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutO
   const { id, name, conditions } = node;
   const alert = alertOf(conditions);
   const isChanging = node.inMaintenance || node.isRestarting;
-  if (isChanging && alert?.when === 'runtime_unreadable') return [waitingUpgrade(db, node, alert.reason)];
+  if ((isChanging || node.isSwapDue) && alert?.when === 'runtime_unreadable')
+    return [waitingUpgrade(db, node, alert.reason)];
   const hasOtherIncident = isInDoubt(node) || node.hasUpgradePage || haltedChains.has(node.chain);
   const isPlanned = isChanging || node.downAs === 'standby';
   if (alert === null || hasOtherIncident || isPlanned) return [];

@@ -11,6 +11,8 @@ export interface Suspect extends ObservedNode {
   readonly inMaintenance: boolean;
   /** We are restarting it to set or clear a halt height. */
   readonly isRestarting: boolean;
+  /** It is armed for a fork that its chain has reached, and no attempt has begun. */
+  readonly isSwapDue: boolean;
   readonly isReplaced: boolean;
   readonly downAs: DownAs | null;
   /** Also while the watch after its upgrade is about to page. */
@@ -37,6 +39,11 @@ export async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
       select node_id from health_validations where watch_reason is not null and watch_until is not null) as "hasUpgradePage",
     n.pending_approval or n.moved_out_at is not null as "isGuest",
     ${IS_IN_HALT_RESTART} as "isRestarting",
+    n.id in (
+      select rn.node_id from rollouts r
+        join chain_heights h on h.chain_profile_id = r.chain_profile_id and h.best_height >= r.start_at_height - 1
+        join rollout_nodes rn on rn.rollout_id = r.id and rn.status = 'pending' and rn.stage_state = 'armed'
+       where r.status in ('running', 'paused')) as "isSwapDue",
     (select jsonb_build_object('id', md5(s.boot_id || s.hostname), 'name', s.hostname) from agent_sessions s
       where s.node_id = n.id and s.boot_id <> '' and not ${onlineAt(now)} order by s.connected_at desc limit 1) as host`;
   return [...(await loadConditions<Suspect>(db, now, which, more)).values()];

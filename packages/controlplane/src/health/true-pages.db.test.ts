@@ -121,6 +121,16 @@ it.each([{}, validator('AA')])('an upgrade that waits for its runtime is a page 
   expect(await pages(node, 0)).toEqual([]);
 });
 
+it('so is an armed node whose runtime is away at its fork, but not before', async () => {
+  const node = await aNode();
+  const fork = { chain_profile_id: chain, status: 'running', start_at_height: 500, activation: 'height', stage: true };
+  await insertRolloutNode(fixture.db, await insertRollout(fixture.db, fork), node.nodeId, { stage_state: 'armed' });
+  await node.report({ ...STOPPED, metricsError: `${UNREADABLE}Docker is away` });
+  expect(await pages(node, 60)).toEqual([]);
+  await setChain({ best_height: 500 });
+  expect(await pages(node, 60)).toMatchObject([{ category: 'node_unhealthy', severity: 'critical' }]);
+});
+
 it('many hosts that fall silent together are one page', async () => {
   const nodes = [];
   for (let count = 0; count < 6; count += 1) nodes.push(await aNode());
