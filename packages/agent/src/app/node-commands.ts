@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
 import { pino } from 'pino';
 import { componentFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
@@ -65,7 +66,12 @@ export async function nodeStop(
   say: (line: string) => void = () => undefined,
 ): Promise<void> {
   const service = serviceNamed(config, binaryName);
-  await stopComponent(config, service, { endsSupervisor: supervisorToo }, say);
+  await stopComponent(config, service, { endsSupervisor: supervisorToo }, say).catch(async (error: unknown) => {
+    if (!(error instanceof AgentError) || !isOutageError(error.code) || (await service.shouldRun())) throw error;
+    const recorded =
+      'The stop is recorded, so the agent does not start the node. But it may be running, and its service manager may start it when that is back';
+    throw new AgentError(error.code, `${error.message.replace(/\.$/, '')}. ${recorded}`, { cause: error });
+  });
   // A service that cannot be read must not keep the second stop from happening.
   const warning = await service.peek().then(
     (seen) => signerWarning(service, seen),

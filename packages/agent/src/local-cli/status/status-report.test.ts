@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { nodeStop } from '../../app/node-commands.ts';
+import { nodeStop, serviceNamed } from '../../app/node-commands.ts';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
 import { failedVersionLog, historyReport } from './history-report.ts';
@@ -59,6 +59,14 @@ longTest('the history shows outcomes and reasons, and the log of the version tha
   expect(await failedVersionLog(host.config, 'bad')).toContain('panic: bad data'); // the record has its last lines
   await expect(failedVersionLog(host.config, 'good')).rejects.toMatchObject({ code: 'no_log' });
   await expect(failedVersionLog(host.config, 'none')).rejects.toMatchObject({ code: 'unknown_attempt' });
+});
+
+it('a stop that cannot reach Docker says that it is recorded', async () => {
+  const runtime = { type: 'docker', container: 'node', socket: join(host.folder, 'no.sock') };
+  const components = [{ ...host.config.components[0], binary_name: 'boxed', install_path: null, runtime }];
+  const config = { ...host.config, components };
+  await expect(nodeStop(config, 'boxed', false)).rejects.toThrow(/unreachable.*The stop is recorded/);
+  expect(await serviceNamed(config, 'boxed').shouldRun()).toBe(false);
 });
 
 it('the status works while the agent is down', async () => {
