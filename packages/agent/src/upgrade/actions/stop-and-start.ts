@@ -1,3 +1,4 @@
+import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../../errors/agent-error.ts';
 import { startNewRelease } from '../../lifecycle/start-again.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
@@ -6,6 +7,8 @@ import type { ActionParams, UpgradeAction } from '../executor/action.ts';
 import { rewrittenConfigs } from './edited-configs.ts';
 import { LOCK_WAIT_MS, lockInstaller, requireStopConditions, waitOutStop } from './stop-conditions.ts';
 import { requireWantedChecksum } from './wanted-checksum.ts';
+
+const SETTLE_MS = 10_000;
 
 /** Starts the node on the new artifact, if it is meant to run. */
 export const startNode: UpgradeAction = {
@@ -69,7 +72,9 @@ export const stopNode: UpgradeAction = {
     const { runtime, budgets } = params;
     const { state } = await runtime.status();
     // One that is running or starting never got the request to stop.
-    if (state === 'stopping') await waitOutStop(params);
+    // A runtime that has just returned needs a moment to see that the process has ended.
+    if (state === 'stopping')
+      await runtime.waitUntilGone(timeoutSignal(Math.min(budgets.stopMs, SETTLE_MS))).catch(() => waitOutStop(params));
     else if (state !== 'running' && state !== 'starting') await runtime.waitUntilGone(new AbortController().signal);
     await runtime.reloadDaemon(AbortSignal.timeout(budgets.reloadMs)); // after the files are back, before the start
     await startPrevious(params);

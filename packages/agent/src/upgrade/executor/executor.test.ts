@@ -1,3 +1,4 @@
+import { isStopOverdue } from '@hoodcloud/domain/attempt/stop-timeout';
 import { UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
 import { describe, expect, it } from 'vitest';
 import { AgentError } from '../../errors/agent-error.ts';
@@ -246,6 +247,19 @@ it('finishes its undo after an outage of the runtime that began just before the 
   );
   expect(disk.record.failure).toMatchObject({ action: 'stop_node', code: 'engine_unreachable' });
   expect(host.snapshot()).toBe(before);
+});
+
+it('does not call a stop overdue whose end an outage has only hidden', async () => {
+  const { host, attempt, run } = scene();
+  const runtime = new FakeRuntime(host, (call) => {
+    if (call !== 'stop') return;
+    Object.assign(host, { wanted: false, stopping: true });
+    throw new RuntimeOutage('engine_unreachable', 'it is away');
+  });
+  const notes = [];
+  const params = { ...attempt, runtime, service: servicesInMemory()(runtime) };
+  expect(await run({ params, onProgress: ({ note }) => notes.push(note) })).toBe('rolled_back');
+  expect(notes.filter((note) => isStopOverdue({ note }))).toEqual([]);
 });
 
 it('does not undo what it found done already', async () => {

@@ -93,11 +93,22 @@ describe('a service manager that is away for long', () => {
     expect(await agent.send(UPGRADE, {}, begin)).toMatchObject({ outcome: Outcome.COMPLETED });
   });
 
+  it('does not undo a running release if it answers now and then for minutes', async () => {
+    const { agent, host } = await validator();
+    agent.beforeCall = (method) => {
+      if (method !== 'start' || agent.clockAheadMs >= 180_000) return;
+      if (host.process === null) Object.assign(host, { wanted: true, held: false }).spawn();
+      agent.clockAheadMs += 60_000;
+      throw new RuntimeError('systemd_unreachable', 'it restarts');
+    };
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: false });
+  });
+
   it('fails the upgrade if it answers and still refuses, because nobody is paged for that', async () => {
     const { agent } = await validator();
     agent.beforeCall = (method) => {
       if (method !== 'reloadDaemon') return;
-      agent.clockAheadMs += 50_000;
+      agent.clockAheadMs += 400_000;
       throw new RuntimeError('reload_failed', 'it refuses');
     };
     expect(await agent.send(UPGRADE, {})).toMatchObject({ outcome: Outcome.FAILED_ROLLBACK });

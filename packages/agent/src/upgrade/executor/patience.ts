@@ -6,6 +6,8 @@ import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 
 /** Nobody is called meanwhile, although the node may be down. */
 const PATIENCE_MS = 90_000;
+/** For a runtime that answers now and then. The undo would fail too, or stop a release that works. */
+const OUTAGE_PATIENCE_MS = 600_000;
 /** After this time, somebody may have failed over. */
 const FAILOVER_MS = 15_000;
 const RETRY_MS = 500;
@@ -47,7 +49,7 @@ export class Patience {
         if (this.#waitedMs >= FAILOVER_MS) this.#service.wasOutOfReach = true;
         // To give up would leave the node down when the runtime is back. Heartbeats show its silence, which pages.
         if (!isSilent) this.#usedMs += passedMs;
-        if (!isSilent && this.#usedMs >= PATIENCE_MS) throw error;
+        if (!isSilent && this.#usedMs >= (isOutageError(code) ? OUTAGE_PATIENCE_MS : PATIENCE_MS)) throw error;
         report(`trying again: ${message}`);
         await sleep(RETRY_MS);
       }
