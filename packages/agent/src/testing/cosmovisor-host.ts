@@ -19,7 +19,8 @@ import { writeWithFolders } from './conformance/conformance.ts';
 import { ProcessHost } from './process-host.ts';
 
 export const PLAN = { name: 'V2 Final', height: 500 } as const;
-const PATIENT = { timeout: 60_000, interval: 50 };
+/** The four starts of a release that crashes at a fork take most of a minute. */
+const PATIENT = { timeout: 150_000, interval: 50 };
 const STAND_IN = fileURLToPath(new URL('./cosmovisor-stand-in.ts', import.meta.url));
 
 /**

@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest';
 import { signState } from '../../testing/chain-data.ts';
 import { CosmovisorHost, PLAN, release } from '../../testing/cosmovisor-host.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
+vi.setConfig({ testTimeout: 240_000 });
 
 const DIRECTORY = 'upgrades/v2%20final';
 const BINARY = `cosmovisor/${DIRECTORY}/bin/chaind`;
