@@ -117,6 +117,10 @@ const PLANTED = [
   ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],
   ['two-signers-forgotten', pagedBriefly, span('second-signer')],
   ['page-hides-the-signer', pagedWithKey('rpc is not signing.')],
+  [
+    'page-hides-the-last-signer',
+    (sample) => Object.assign(sample.nodes.validator, DOWN) && pagedWithKey('rpc is not signing.')(sample),
+  ],
   ['page-outlasts-failover', pagedWithKey('validator has taken over its key.')],
   [
     'page-blames-a-good-release',

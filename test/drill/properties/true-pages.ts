@@ -63,6 +63,19 @@ export const truePages: Property = {
         return signer ? [[incident.id, `${signer} signs, and this page does not name it: ${incident.summary}`]] : [];
       }),
   }),
+  // That node has the newer signing state.
+  'page-hides-the-last-signer': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: (now) =>
+      (now.sample.said?.incidents ?? []).flatMap(({ id, category, node, summary }): Finding[] => {
+        if (category !== 'validator_not_signing' || now.signers.length > 0) return [];
+        const hasKey = now.sample.nodes[node ?? '']?.keyFile?.startsWith(now.history.validatorKey);
+        const last = lastKnownSigner(now);
+        return hasKey && last && last !== node && !summary.includes(`${last} has `)
+          ? [[id, `${last} has signed last, and this page does not name it: ${summary}`]]
+          : [];
+      }),
+  }),
   'page-outlasts-failover': whileHeard({
     seconds: NOTICE_SECONDS,
     find: ({ sample: { said, nodes }, signers }) => {
@@ -150,6 +163,13 @@ function hiddenSigner(now: Instant, { id, category, node, summary }: Incident): 
     const { said } = then.sample;
     if (said?.nodes[signer]?.signing === 'signing' && !said.incidents.some((one) => one.id === id)) return signer;
   }
+}
+
+/** Undefined unless the product has shown it as signing. */
+function lastKnownSigner(now: Instant): string | undefined {
+  let then: Instant | undefined = now;
+  while (then?.signers.length === 0) then = then.previous;
+  return then?.signers.find((name) => then?.sample.said?.nodes[name]?.signing === 'signing');
 }
 
 function blamesGoodRelease(now: Instant, { category, node, summary }: Incident): boolean {

@@ -168,6 +168,15 @@ it.each([
   },
 );
 
+it("warns of the old validator's signing state when its standby has stopped too", async () => {
+  const { old, standby } = await failedOver();
+  await standby.report(STOPPED);
+  const { name } = await findNode(fixture.db, standby.nodeId);
+  const pageOf = async (node) => (await node.incidents()).find(({ category }) => category === 'validator_not_signing');
+  expect((await pageOf(old)).summary).toContain(`${name} has run with its key since. Do not start`);
+  expect((await pageOf(standby)).summary).toContain('Read its log');
+});
+
 it('after a failover only the copied key is an incident, which can be accepted while the old node is stopped', async () => {
   const { old, standby, open, withKey } = await failedOver();
   const found = await open();

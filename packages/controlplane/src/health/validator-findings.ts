@@ -66,6 +66,7 @@ export async function validatorFindings(
       holder: bans.get(id)?.[0]?.holder,
       successor: await loadSuccessor(db, validator),
       silent: silentRivalOf(id, shared, around.isRecovering),
+      later: laterHolderOf(id, shared),
       awaited: requests.flatMap((request) => (request.nodeId === id ? awaitedNodes(request, asking, shared) : [])),
     };
     const isUnconfirmed = isDownInUpgrade(validator) && !around.isRecovering && asking.has(id);
@@ -119,6 +120,8 @@ interface Rivals {
   readonly successor: string | undefined;
   /** It was not seen to stop. No ban names it once this node has loaded the key too, even for a moment at boot. */
   readonly silent: string | undefined;
+  /** It has run with the key since. No ban names it once it is stopped, but it has the newer signing state. */
+  readonly later: string | undefined;
   /** Its start waits for their reports. */
   readonly awaited: readonly string[];
 }
@@ -136,6 +139,15 @@ function silentRivalOf(nodeId: string, shared: readonly SharedKeys[], recovering
     .filter(({ holders }) => holders.some((one) => one.nodeId === nodeId))
     .flatMap(({ holders }) => holders)
     .find((one) => one.nodeId !== nodeId && (isUnaccountedFor(one) || (recovering && !one.isReporting)))?.name;
+}
+
+function laterHolderOf(nodeId: string, shared: readonly SharedKeys[]): string | undefined {
+  for (const { holders } of shared) {
+    const own = holders.find((one) => one.nodeId === nodeId);
+    const [last] = holders.toSorted((a, b) => b.loadedAt - a.loadedAt);
+    if (own && last && last.nodeId !== nodeId && last.loadedAt > own.loadedAt) return last.name;
+  }
+  return undefined;
 }
 
 function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): Finding {
@@ -191,7 +203,7 @@ function timingOf(validator: Validator, { haltedChains }: Surroundings): Pick<Fi
 function adviceOf(
   { name: node, signing }: Validator,
   hasNoBlocks: boolean,
-  { holder, successor, silent, awaited }: Rivals,
+  { holder, successor, silent, later, awaited }: Rivals,
 ): string {
   if (successor)
     return `${successor} has its validator key and may be signing. Do not restart ${node} or give it that key until ${successor} is stopped for certain.`;
@@ -209,9 +221,10 @@ function adviceOf(
     awaited.length === 0
       ? 'Read its log.'
       : `Its agent does not start it, because its key may be in use on ${someNames(awaited)}. Make sure that no other node signs. Then, once the upgrade has left ${node} down, run hoodcloud-agent start-node --force on its host.`;
-  return holder
-    ? warning(holder, 'taken over its')
-    : `${left}${next} ${silent ? warning(silent, 'the same') : `${peers}Do not start its key on another host until this one is stopped for certain.`}`;
+  if (holder) return warning(holder, 'taken over its');
+  if (later && !silent && !hasNoBlocks && awaited.length === 0)
+    return `${left}${later} has run with its key since. Do not start ${node} unless you are failing back, with the signing state of ${later}.`;
+  return `${left}${next} ${silent ? warning(silent, 'the same') : `${peers}Do not start its key on another host until this one is stopped for certain.`}`;
 }
 
 export function criticalFinding(
