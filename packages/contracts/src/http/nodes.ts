@@ -88,7 +88,9 @@ export const nodeComponentSchema = z.object({
   binary_version: z
     .string()
     .nullable()
-    .describe('The version that the control plane has recorded for it; null if unknown.'),
+    .describe(
+      'The version that the control plane has recorded for it; null if unknown, as while an upgrade starts another.',
+    ),
   version_source: z
     .enum(['unknown', 'manifest', 'profile', 'rollout', 'operator', 'discovery'])
     .describe('Where `binary_version` came from.'),

@@ -2,6 +2,7 @@ import type { Page } from '@hoodcloud/contracts/common/fields';
 import type { CheckpointView } from '@hoodcloud/contracts/http/checkpoints';
 import { type NodeListQuery, type NodeView, nodeSchema } from '@hoodcloud/contracts/http/nodes';
 import { isCrashLooping } from '@hoodcloud/domain/health/crash-loop';
+import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { driftOf } from '@hoodcloud/domain/health/version-drift';
 import { displayState } from '@hoodcloud/domain/node-health/node-health';
 import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
@@ -80,6 +81,7 @@ type ComponentRow = Selectable<NodeComponentsTable> &
   Partial<Pick<Selectable<NodeConfigStateTable>, 'binary_version'>> & {
     version_source: string | null;
     rolled_out_checksum: string | null;
+    recorded_checksums: readonly (string | null)[];
     version_set_at: Date | null;
     config_hashes: unknown;
   };
@@ -98,6 +100,7 @@ async function componentsOf(db: Db, nodeIds: readonly string[]): Promise<Map<str
       's.rolled_out_checksum',
       's.updated_at as version_set_at',
     ])
+    .select(sql<(string | null)[]>`array[s.installed_checksum, s.binary_checksum]::text[]`.as('recorded_checksums'))
     .where('c.node_id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .orderBy('c.binary_name')
     .execute();
@@ -124,19 +127,29 @@ function nodeView(
 }
 
 function componentView(row: ComponentRow, inMaintenance: boolean, now: Date): NodeView['components'][number] {
-  const changing = inMaintenance || row.updated_at < (row.version_set_at ?? row.updated_at);
+  const isReportOlder = row.updated_at < (row.version_set_at ?? row.updated_at);
+  const named = inMaintenance && !isReportOlder && mayRunAnother(row) ? null : row;
   const { rolled_out_checksum: rolledOut, running_checksum: running, installed_checksum: installed } = row;
   return {
     ...shownColumns(nodeSchema.shape.components.element, row),
-    binary_version: row.binary_version ?? null,
-    version_source: (row.version_source ?? 'unknown') as NodeView['components'][number]['version_source'],
+    binary_version: named?.binary_version ?? null,
+    version_source: (named?.version_source ?? 'unknown') as NodeView['components'][number]['version_source'],
     configs: configsOf(row),
     crash_looping: isCrashLooping(row.restart_times.map(Number), now.getTime()),
     health: APPLICATION_HEALTHS.find((known) => known === row.health) ?? 'unknown',
     checkpoints: row.checkpoints as CheckpointView[],
     host_changes: inMaintenance ? [] : row.host_changes,
-    drift: changing ? null : driftOf({ rolledOut, running, installed }),
+    drift: inMaintenance || isReportOlder ? null : driftOf({ rolledOut, running, installed }),
   };
+}
+
+/** An attempt records its version only with its result, which a slow start or a silent runtime delays for minutes. */
+function mayRunAnother({
+  running_checksum: running,
+  recorded_checksums: recorded,
+  health_error,
+}: ComponentRow): boolean {
+  return running === null ? health_error?.startsWith(UNREADABLE) === true : !recorded.includes(running);
 }
 
 /** Compares the checksums that rollouts wrote with those the agent reported. An empty hash means a missing file. */
