@@ -39,6 +39,35 @@ function judge(
 
 const OUTSIDE = { status: null, stageState: null } as const;
 
+describe('a node whose runtime does not answer', () => {
+  const unread = (changes: Changes, heightGrewAt = LONG_AGO) => ({
+    ...changes,
+    isUnreadable: true,
+    position: { down: true, height: 99, heightGrewAt },
+  });
+
+  it.each<[ForkSituation['phase'], Changes]>([
+    ['before', {}],
+    ['halted', {}],
+    ['halted', { status: 'in_progress' }],
+    ['after', { status: 'in_progress' }],
+    ['after', { status: 'validating' }],
+  ])('is called neither down nor busy with its swap in the phase %s (%j)', (phase, changes) => {
+    expect(judge(phase, unread(changes))).toMatchObject({ problem: 'unreadable', isReady: false });
+  });
+
+  it('raises no alarm while that is as brief as a restart of Docker', () => {
+    expect(judge('before', unread({}, NOW)).isInTransition).toBe(true);
+    expect(judge('before', unread({})).isInTransition).toBe(false);
+    expect(judge('halted', unread({ status: 'in_progress' }, NOW)).problem).toBeNull();
+    expect(judge('before', unread({ isStandby: true })).problem).toBeNull();
+  });
+
+  it('keeps a problem that is known without the runtime', () => {
+    expect(judge('before', unread({ rolloutStatus: 'paused' })).problem).toBe('paused');
+  });
+});
+
 describe('before the height', () => {
   it('an armed node is ready, also a few blocks behind a slow chain', () => {
     expect(judge('before', {}).isReady).toBe(true);

@@ -14,6 +14,7 @@ export type ForkGoal = Extract<ForkStage, 'waiting' | 'staged' | 'armed'>;
 /** What can be wrong with one of our own nodes at a fork. Each text follows the node's name. */
 export const FORK_PROBLEMS = {
   offline: 'has an offline agent',
+  unreadable: 'cannot be checked or swapped, because its runtime, such as systemd or Docker, does not answer',
   staging_failed: 'could not stage the release',
   swap_failed: 'failed its upgrade',
   not_swapped: 'has halted and still has the old binary',
@@ -62,6 +63,8 @@ export interface ForkNodeFacts {
   readonly isHeld?: boolean;
   readonly isSyncing?: boolean;
   readonly isCrashing?: boolean;
+  /** Its runtime does not answer, so it only seems to be down. */
+  readonly isUnreadable?: boolean;
   /** It is down, and another node signs in its place. */
   readonly isStandby?: boolean;
   /** It is a validator in the active set that misses its blocks, or has lost its key. */
@@ -163,17 +166,24 @@ export function hasCrossed({ status, position }: ForkNodeFacts, stage: ForkStage
 }
 
 export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: ForkMoment): ForkProblem | null {
-  const { status, position, reading } = node;
+  const { status, position } = node;
   const hasFailed = status === 'failed' || status === 'rolled_back';
   // An operator may have repaired it outside the rollout.
   if (hasFailed && !(node.runsTarget && hasCrossed(node, stage, moment.fork))) return 'swap_failed';
   if (!node.online) return 'offline';
   if (standsBy(node, stage)) return stage === 'armed' ? obstacleToSwap(node) : null;
   const isStuck = hasStoodFor(position, STUCK_AFTER_MS, moment.now);
-  if (stage !== 'swapped') {
-    const problem = obstacleToSwap(node) ?? troubleBeforeSwap(node, stage, moment, isStuck);
-    if (problem !== null) return problem;
-  }
+  const obstacle = stage === 'swapped' ? null : obstacleToSwap(node);
+  if (obstacle !== null) return obstacle;
+  const trouble = troubleOf(node, stage, moment, isStuck);
+  return node.isUnreadable && (trouble !== null || isStuck) ? 'unreadable' : trouble;
+}
+
+/** What the node's own reports show. */
+function troubleOf(node: ForkNodeFacts, stage: ForkStage, moment: ForkMoment, isStuck: boolean): ForkProblem | null {
+  const { status, position, reading } = node;
+  const problem = stage === 'swapped' ? null : troubleBeforeSwap(node, stage, moment, isStuck);
+  if (problem !== null) return problem;
   if (stage === 'swapped' && node.isCrashing) return 'crashing';
   if (stage === 'swapped' && position.down && status !== 'in_progress') return 'down';
   if (moment.hasContinued) {

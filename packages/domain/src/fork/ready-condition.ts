@@ -136,14 +136,15 @@ function mayPass(
   const { isReconnecting = false, chainHeight, blockIntervalMs, now } = situation;
   if (problem === 'offline') return isReconnecting;
   if (problem === null || problem === 'not_swapped') return stage !== 'swapped';
-  if (problem !== 'not_running' && problem !== 'behind') return false;
+  if (problem !== 'not_running' && problem !== 'unreadable' && problem !== 'behind') return false;
   const lagMs = ((chainHeight ?? 0) - (position.height ?? 0)) * (blockIntervalMs ?? RESTART_LAG_MS);
   const isBrief = !hasStoodFor(position, STUCK_AFTER_MS, now) && (position.down || lagMs < RESTART_LAG_MS);
   return isBrief || isRestarting || isReconnecting;
 }
 
 function unarmedText({ problem, armedWith, stageError, stageGoal, wasArmed }: JudgedForkNode, text: string): string {
-  const unarmed = problem === 'offline' || problem === 'not_running' ? ' and is not armed' : '';
+  const unarmed =
+    problem === 'offline' || problem === 'not_running' || problem === 'unreadable' ? ' and is not armed' : '';
   const stays = problem === 'other_release' ? ` (${armedWith})` : ` and stays armed with ${armedWith}`;
   const isKeptUnarmed = problem === null && wasArmed && stageGoal !== 'armed';
   const why = stageError ?? (isKeptUnarmed ? 'a freeze, a window or a trust rule applies' : null);

@@ -195,6 +195,7 @@ async function loadNodesOfClient(
     isStandby: row.down_as === 'standby',
     isSyncing: isSyncing(unwell.get(row.id)?.conditions),
     isCrashing: unwell.get(row.id)?.conditions.Running.reason?.code === 'crash_looping',
+    isUnreadable: unwell.get(row.id)?.conditions.Running.reason?.code === 'runtime_unreadable',
     isNotSigning: row.signing_status === 'not_signing',
     hasNewFiles: row.has_new_files === true,
     runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),
