@@ -4,21 +4,24 @@ import type { EndpointConfig } from '../../config/probe-fields.ts';
 import { describeError } from '../../errors/agent-error.ts';
 import { followLinks } from '../../host/atomic-file.ts';
 import { requireFreeSpace } from '../../host/free-space.ts';
+import { isCrashing } from '../../lifecycle/crash-loop.ts';
 import { authorizationOf } from '../../probes/authorization.ts';
 import { causeOf, send } from '../../probes/http-exchange.ts';
 import { type Check, type ExaminedComponent, type Finding, ok, trouble, warning } from './finding.ts';
 
 /** The files that an upgrade creates: download, backup, configs and their temporary copies. */
 const FILES_OF_AN_UPGRADE = 64;
+/** A node that was restarted within this time may be in a crash loop. */
+const STABLE_MS = 60_000;
 
 /** Checks that each component's runtime responds, its directories are writable, and there is space to upgrade. */
 export const checkComponents: Check = async ({ components }) => (await Promise.all(components.map(examine))).flat();
 
 async function examine(component: ExaminedComponent): Promise<Finding[]> {
-  return [runtime(component), ...(await folders(component)), ...(await room(component))];
+  return [await runtime(component), ...(await folders(component)), ...(await room(component))];
 }
 
-function runtime({ config, adapter, status, statusError }: ExaminedComponent): Finding {
+async function runtime({ config, adapter, status, statusError }: ExaminedComponent): Promise<Finding> {
   const check = `${config.binary_name} runtime`;
   const service = `${adapter.runtimeType} ${adapter.serviceName()}`;
   if (status === null) {
@@ -33,6 +36,10 @@ function runtime({ config, adapter, status, statusError }: ExaminedComponent): F
   if (runningChecksum !== null && runningChecksum !== installedChecksum) {
     const todo = `restart ${adapter.serviceName()} when convenient, or check that its start command uses install_path`;
     return trouble(check, `${service} runs ${runningChecksum} while ${installedChecksum} is installed`, todo);
+  }
+  if (await isCrashing(status, STABLE_MS)) {
+    const found = state === 'running' && !status.crashed ? 'was restarted after a crash a moment ago' : 'has crashed';
+    return warning(check, `${service} ${found}`, 'read its log');
   }
   return ok(check, `${service} is ${state}`);
 }

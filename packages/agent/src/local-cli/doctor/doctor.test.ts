@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { adapterFor, sharedByAdapters } from '../../components/component-adapters.ts';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
-import { checkEndpoints } from './check-components.ts';
+import { checkComponents, checkEndpoints } from './check-components.ts';
 import { doctorText, examineHost } from './doctor.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -31,6 +31,18 @@ it('finds no problems on a healthy host', async () => {
   expect(findings.filter(({ verdict }) => verdict === 'trouble')).toEqual([]);
   expect(findings).toContainEqual({ check: 'node backups', verdict: 'ok', found: '1 kept, all intact', todo: null });
   expect(doctorText(findings)).toMatch(/, 0 failed$/);
+});
+
+it.each([
+  ['runs again for a moment', { restarts: 7, startedAtMs: Date.now() + 3_600_000 }, 'warning'],
+  ['waits for its restart', { state: 'waiting_restart' }, 'warning'],
+  ['has exited under its wrapper', { crashed: true }, 'warning'],
+  ['has run for long since', { restarts: 7, startedAtMs: 0 }, 'ok'],
+])('judges a node that has crashed and %s', async (_, changes, verdict) => {
+  const adapter = runtimeOf(host.config);
+  const status = { ...(await adapter.status()), ...changes };
+  const components = [{ config: host.config.components[0], adapter, status, statusError: null }];
+  expect((await checkComponents({ components }))[0]).toMatchObject({ check: 'node runtime', verdict });
 });
 
 interface Harm {
