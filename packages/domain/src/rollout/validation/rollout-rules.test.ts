@@ -57,6 +57,12 @@ test.each([
   expect(broken(over)).toEqual([]);
 });
 
+test('a fork that is refused for another rollout is told what waiting may cost', () => {
+  const messageFor = (isFork: boolean) => checkRolloutRules({ ...good, activeRolloutId: 'r0', isFork })[0]?.message;
+  expect(messageFor(true)).toContain('This command has armed no node');
+  expect(messageFor(false)).not.toContain('armed');
+});
+
 describe('each broken rule by its name', () => {
   test.each([
     ['1 checksum_missing target_binary_checksum', file('  ')],

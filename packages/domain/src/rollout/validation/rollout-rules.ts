@@ -138,9 +138,10 @@ function versionChanges({ sourceVersion, targetVersion, configChangeCount }: Rol
 }
 
 /** Rule 5: one active rollout or group per chain. The database's unique index settles concurrent requests. */
-function chainIsFree({ activeRolloutId }: RolloutRuleInput): Violation[] {
+function chainIsFree({ activeRolloutId, isFork }: RolloutRuleInput): Violation[] {
   if (activeRolloutId === null) return [];
-  const message = `Rollout ${activeRolloutId} is active on this chain: wait for it to finish, or cancel it.`;
+  const unarmed = isFork ? ' This command has armed no node, so repeat it in time for the fork.' : '';
+  const message = `Rollout ${activeRolloutId} is active on this chain: wait for it to finish, or cancel it.${unarmed}`;
   return [violation(5, 'active_rollout', 'chain_profile_id', message)];
 }
 
