@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { forkCountdownText, rolloutFacts } from './view-text.ts';
+import { forkCountdownText, rolloutFacts, stagedText } from './view-text.ts';
 
 it.each([
   [{ activation: 'plan', fork: null }, /^The previous version cannot follow/],
@@ -13,4 +13,15 @@ it.each([
 
 it('does not take the halt of our nodes for that of the chain', () => {
   expect(forkCountdownText({ phase: 'halted' }, new Date())).toBe('reached, and no later block is seen');
+});
+
+it.each([
+  ['pending', 'armed', 'armed'],
+  ['skipped', 'armed', 'armed'],
+  ['succeeded', 'activated', 'swapped at the height'],
+  ['in_progress', 'armed', null],
+  ['succeeded', 'not_ready', null],
+  ['failed', 'staged', null],
+])('the staging of a node that is %s, last reported as %s, reads %s', (status, state, text) => {
+  expect(stagedText({ status, online: true, staged: { state, goal: 'armed', error: null } })).toBe(text);
 });

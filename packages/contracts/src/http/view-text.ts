@@ -73,14 +73,19 @@ export function batchCountsText(rollout: RolloutView, { counts }: BatchRangeView
   return counts.map(({ status, nodes }) => `${nodes} ${countedStatusText(rollout, status)}`).join(', ');
 }
 
-/** The node's staging state, e.g. `staged` or `not ready: the disk is full`; null if the rollout does not stage. */
-export function stagedText({ staged, online }: Pick<RolloutNodeView, 'staged' | 'online'>): string | null {
+/** The node's staging state, e.g. `staged` or `not ready: the disk is full`; null if the rollout does not stage it any more. */
+export function stagedText({
+  staged,
+  online,
+  status,
+}: Pick<RolloutNodeView, 'staged' | 'online' | 'status'>): string | null {
   if (staged === null) return null;
   const { state, goal, error } = staged;
+  if (state === 'activated') return 'swapped at the height';
+  if (status !== 'pending' && status !== 'skipped') return null;
   if (state === 'armed' && goal !== 'armed') return online ? 'armed, being disarmed' : 'armed, unreachable';
   if (state === null) return online ? 'waiting' : 'not ready: its agent is offline';
   if (state === 'not_ready') return `not ready: ${error ?? 'unknown reason'}`;
-  if (state === 'activated') return 'swapped at the height';
   const text = state === 'unstaged' ? 'removed' : state;
   return error === null ? text : `${text}: ${error}`;
 }
