@@ -99,6 +99,8 @@ it('agent could not undo it: FAILED_ROLLBACK, degraded, one critical incident wi
   expect(incidents).toMatchObject([
     { category: 'upgrade_failed', severity: 'critical', recovery_plan: 'restore from snapshot' },
   ]);
+  expect(incidents[0].summary.match(/could not be rolled back/g)).toHaveLength(1);
+  expect(incidents[0].summary).toContain('backup is gone. No further');
 });
 
 it('health check fails: compensated; the row is failed with phase ROLLED_BACK and the old version is recorded', async () => {

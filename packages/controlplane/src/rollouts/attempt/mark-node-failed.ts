@@ -222,13 +222,18 @@ async function raiseIncident(
   const runs = end.keptNewRelease
     ? `The node was left untouched on ${rollout.target_version}.`
     : whatRuns(rollout.target_version, row, report);
+  // The sentence of this reason would repeat the first one.
+  const why =
+    end.reason.code === 'failed_rollback'
+      ? `The error was: ${end.reason.params.error}`
+      : failureMessage(row, end.reason);
   await openIncident(tx, {
     category,
     severity: 'critical',
     nodeId: ref.nodeId,
     rolloutId: ref.rolloutId,
     dedupeKey: attemptIdOf(ref),
-    summary: `${what}. ${runs} ${failureMessage(row, end.reason)} ${next}`,
+    summary: `${what}. ${runs} ${why.replace(/\.$/, '')}. ${next}`,
     recoveryPlan: rollout.recovery_plan,
     details: { was_unwell: isUnwell && !end.keptNewRelease },
     reason: withDirection(row, end.reason),
