@@ -1,3 +1,4 @@
+import { forkHeightOf } from '@hoodcloud/controlplane/rollouts/release/release-spec';
 import { AGENT_CAPABILITIES } from '@hoodcloud/domain/node/agent-capability';
 import { insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -51,6 +52,14 @@ it('promises neither a rollback nor readiness when it arms a fork', async () => 
   expect(out).not.toMatch(/Declare such an upgrade|A rollback assumes/);
   expect(out).toContain('The fork is not ready until every host has verified the release');
   expect((await rig.hoodctl(['rollout', 'status', 'latest'])).out).not.toContain('A rollback assumes');
+});
+
+it('remembers that a rollout is a fork even if the operator sets its halt height', async () => {
+  const chain = await released();
+  const { code, out, err } = await rig.hoodctl(upgrade(chain, 'v2.0.0', '--halt-height', '500', '--yes'));
+  expect(code, out + err).toBe(0);
+  const { rows } = await rig.api.database.pool.query('select * from rollouts where chain_profile_id = $1', [chain]);
+  expect(forkHeightOf(rows[0])).toBe(500);
 });
 
 it('does not call it nothing to do if a fork ahead is given what the nodes run', async () => {

@@ -56,6 +56,7 @@ function addRollback(withConfig: WithConfig): void {
     .option('--attempt <id>', 'restore the state from before this attempt (see `history`) instead of the latest')
     .option('--keep-data', 'start the earlier version on the chain data as it is, instead of its checkpoint', false)
     .option('-y, --yes', 'do not ask for confirmation', false)
+    .option('--acknowledge-state-risk', 'with --yes, roll back although the upgrade was a fork', false)
     .option('--dry-run', 'only show what would be done', false)
     .option('--json', 'print the result (with --dry-run the plan) as JSON', false)
     .addHelpText('after', ROLLBACK_HELP)

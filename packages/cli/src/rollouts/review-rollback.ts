@@ -17,7 +17,7 @@ export interface RollbackFlags {
 
 export function addRollbackOptions(command: Command): void {
   command
-    .option('--acknowledge-state-risk', 'roll back although the upgrade has migrated the chain data')
+    .option('--acknowledge-state-risk', 'roll back although the upgrade was a fork, or has migrated the chain data')
     .option('--keep-data', 'roll back without restoring checkpoints');
 }
 

@@ -98,6 +98,27 @@ describe('the risk to the data', () => {
     },
   );
 
+  const AT_HEIGHT = { stage: true, strategy: 'all_at_once', start_at_height: 500, activation: 'height' } as const;
+
+  it.each([
+    ['a plan', { activation: 'plan', plan_name: 'v2' }],
+    ['a halt height', { release_spec: json({ halts: true }) }],
+  ] as const)('refuses to go back across a fork with %s, also to a checkpoint', async (_, fork) => {
+    const { a, checkpoint, plan, request } = await completed({ ...AT_HEIGHT, ...fork });
+    await checkpoint(a);
+    expect((await plan()).needs_acknowledgement).toBe(true);
+    expect((await request()).body).toMatchObject({
+      status: 409,
+      details: { reason: 'state_risk_not_acknowledged' },
+      detail: expect.stringMatching(/for the fork at height 500 on a, b\..*cannot follow the chain/),
+    });
+    expect((await request(ACCEPT)).status).toBe(200);
+  });
+
+  it('needs no acknowledgement for a swap at a height that no fork was declared for', async () => {
+    expect((await (await completed(AT_HEIGHT)).request()).status).toBe(200);
+  });
+
   it('refuses the rollback of a breaking upgrade with its recovery plan, and audits the acknowledgement', async () => {
     const { id, plan, request } = await completed(BREAKING);
     expect((await plan()).needs_acknowledgement).toBe(true);

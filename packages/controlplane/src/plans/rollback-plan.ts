@@ -7,7 +7,7 @@ import type { Db } from '../db/database.ts';
 import { claimantOf, loadClaim } from '../rollouts/claim/claim-chain.ts';
 import { isCovered, loadRollbackNodes, type RollbackNode } from '../rollouts/control/rollback-nodes.ts';
 import type { RolloutSources } from '../rollouts/create/prepare-rollout.ts';
-import { releaseSpecOf } from '../rollouts/release/release-spec.ts';
+import { forkHeightOf, releaseSpecOf } from '../rollouts/release/release-spec.ts';
 import { storedHooks } from '../rollouts/release/rollout-hooks.ts';
 import { ownerOf } from '../rollouts/store/chain-owner.ts';
 import type { RolloutRow } from '../rollouts/store/rollout-row.ts';
@@ -83,9 +83,11 @@ function naming(label: string, named: readonly { readonly name: string }[]): str
 async function chainWarnings(db: Db, rollout: RolloutRow): Promise<string[]> {
   const { chain_profile_id: chain, group_id: groupId, start_at_height: height } = rollout;
   const claimant = claimantOf(rollout);
-  const found = claimant.fork
-    ? [`This upgrade is a fork. The previous version cannot follow the chain past height ${height}.`]
-    : [];
+  // Of a declared fork, each node's risk says that.
+  const found =
+    claimant.fork && forkHeightOf(rollout) === null
+      ? [`If the chain has forked at height ${height}, the previous version cannot follow it.`]
+      : [];
   const owner = await ownerOf(db, chain);
   if (owner === null || owner.id === (groupId ?? rollout.id)) return found;
   const claim = groupId === null && height === null ? await loadClaim(db, chain, claimant) : null;

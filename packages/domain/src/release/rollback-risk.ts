@@ -18,6 +18,8 @@ export interface RollbackRiskFacts {
   readonly checkpointAt: string | null;
   /** The operator wants the data left as it is. */
   readonly keepData: boolean;
+  /** The release was installed for a fork at this height; null if it was not. */
+  readonly forkHeight: number | null;
 }
 
 export interface RollbackRisk {
@@ -28,8 +30,21 @@ export interface RollbackRisk {
   readonly restore: DataRestore;
 }
 
-/** What a rollback does to the chain data of one node. */
+/** What a rollback does to one node and its chain data. */
 export function rollbackRisk(facts: RollbackRiskFacts): RollbackRisk {
+  const ofData = riskToData(facts);
+  if (facts.forkHeight === null) return ofData;
+  const message = forkRiskText(facts.forkHeight);
+  return ofData.risk === 'none'
+    ? { ...ofData, risk: 'unreadable', message, needsAcknowledgement: true }
+    : { ...ofData, message: `${message} ${ofData.message}`, needsAcknowledgement: true };
+}
+
+export function forkRiskText(height: number): string {
+  return `A version from before the fork cannot follow the chain past height ${height} with any data, so the node stops working unless the chain has abandoned that fork.`;
+}
+
+function riskToData(facts: RollbackRiskFacts): RollbackRisk {
   const { migrationType, damagesData, isOneWay, restoresWholeChain, checkpointAt, keepData } = facts;
   if (checkpointAt !== null && !keepData) {
     const blocks = restoresWholeChain

@@ -66,6 +66,22 @@ it('does nothing without confirmation, or without a terminal', async () => {
   expect(await host.file('etc', 'config.toml')).toBe('peers = 100\n');
 });
 
+it('goes back across a fork only if that is acknowledged, also from a later patch', async () => {
+  await host.startAgent();
+  await host.upgrade('attempt-1', 'runs', { fork: { height: 500n, planName: 'v2' } });
+  await host.upgrade('attempt-2', 'runs', { configFiles: [] });
+  expect(await rollBack({ dryRun: true })).toBe(0);
+  expect(said.join()).not.toContain('fork');
+  const across = { attempt: 'attempt-1', yes: true };
+  await expect(rollBack(across)).rejects.toMatchObject({
+    code: 'not_agreed',
+    message: expect.stringMatching(/fork at height 500.*--acknowledge-state-risk/),
+  });
+  expect(said.at(-1)).toContain('cannot follow the chain');
+  expect(await rollBack({ ...across, acknowledgeStateRisk: true })).toBe(0);
+  expect(await host.file('etc', 'config.toml')).toBe('peers = 10\n');
+});
+
 longTest('leaves it to an agent that was started between the question and the answer', async () => {
   await host.startAgent();
   await host.upgrade('attempt-1');

@@ -1,5 +1,6 @@
 import { toJson } from '@bufbuild/protobuf';
 import { type CommandResult, CommandResultSchema, DataRestore, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
+import { forkRiskText } from '@hoodcloud/domain/release/rollback-risk';
 import { oneLineIn } from '@hoodcloud/domain/text/printable';
 import type { AgentConfig } from '../../config/agent-config.ts';
 import { AgentError } from '../../errors/agent-error.ts';
@@ -13,6 +14,7 @@ export interface RollbackOptions {
   readonly attempt: string | null;
   readonly yes: boolean;
   readonly keepData?: boolean;
+  readonly acknowledgeStateRisk?: boolean;
   readonly dryRun: boolean;
   readonly json: boolean;
 }
@@ -31,7 +33,7 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
     return 0;
   }
   if (!options.json) io.out(previewText(oneLineIn(preview), hand.by, options));
-  await requireYes(options, io);
+  await requireYes(preview, options, io);
   const asShown = preview.checkpoint_taken_at ? DataRestore.REQUIRED : DataRestore.UNSPECIFIED;
   const restoreData = options.keepData ? DataRestore.NEVER : asShown;
   const agreed = { kind: preview.kind, attemptId: preview.attempt_id, named: options.attempt !== null, restoreData };
@@ -57,9 +59,17 @@ export function componentNamed(config: AgentConfig, wanted: string | null): stri
   throw new AgentError('unknown_component', `${asked}: name one of ${names.join(', ')}`);
 }
 
-async function requireYes({ yes }: RollbackOptions, io: Terminal): Promise<void> {
-  if (yes) return;
-  const answer = await io.ask('Roll back now? [y/N] ');
+async function requireYes(
+  { fork_height: height }: RollbackPreview,
+  options: RollbackOptions,
+  io: Terminal,
+): Promise<void> {
+  // An agent of an earlier release does not report the fork.
+  const across = height ? ` across the fork at height ${height}` : '';
+  if (options.yes && across !== '' && !options.acknowledgeStateRisk)
+    throw new AgentError('not_agreed', `to roll back${across}, also pass --acknowledge-state-risk. Nothing was done`);
+  if (options.yes) return;
+  const answer = await io.ask(`Roll back${across || ' now'}? [y/N] `);
   if (answer === null) {
     throw new AgentError(
       'not_agreed',
@@ -99,6 +109,7 @@ function previewText(
     'Steps (undone automatically if the earlier version does not stay up):',
     ...steps.map((step, index) => `  ${index + 1}. ${step}`),
     '',
+    ...(preview.fork_height ? [`Warning: ${forkRiskText(preview.fork_height)}`] : []),
     dataText(preview, keepData),
     who,
   ].join('\n');

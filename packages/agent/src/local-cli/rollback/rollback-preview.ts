@@ -26,6 +26,8 @@ export interface RollbackPreview {
   readonly checkpoint_taken_at: string | null;
   /** The earlier release damages the data that the installed one has written. */
   readonly downgrade_damages_data: boolean;
+  /** The height of a fork that it goes back across; null if there is none. */
+  readonly fork_height: number | null;
   /** The steps, in order. */
   readonly steps: readonly string[];
 }
@@ -81,6 +83,7 @@ export async function describeRollback(
     backup: backupDirOf(component, record.attemptId),
     checkpoint_taken_at: isUsable ? new Date(checkpoint.takenAtMs).toISOString() : null,
     downgrade_damages_data: Boolean(checkpointPolicySince(records, record)?.damageStatedBy),
+    fork_height: plan.kind === 'go_back' ? forkSince(records, record) : null,
     steps: [
       ...(plan.kind === 'go_back'
         ? [`back up the current files, ${isReplaced ? NOT_RUNNING : 'so that the rollback can be undone'}`]
@@ -99,6 +102,18 @@ export async function describeRollback(
       ),
     ],
   };
+}
+
+/** A swap at a height without a plan or a halt config may have been no fork. */
+function forkSince(records: readonly AttemptRecord[], undone: AttemptRecord): number | null {
+  const completed = records.filter(({ outcome }) => outcome === 'completed');
+  const isInEffect = ({ attemptId }: AttemptRecord): boolean =>
+    !completed.some((later) => payloadOf(later).undoesAttemptId === attemptId && isInEffect(later));
+  for (const record of completed.filter((one) => one.createdAtMs >= undone.createdAtMs && isInEffect(one))) {
+    const { activation, fork = activation, haltConfig, undoesAttemptId } = payloadOf(record);
+    if (fork && undoesAttemptId === '' && (fork.planName !== '' || haltConfig)) return Number(fork.height);
+  }
+  return null;
 }
 
 function configPaths(plan: RollbackPlan): string[] {

@@ -9,6 +9,7 @@ import { sql } from 'kysely';
 import { type Db, databaseNow } from '../../db/database.ts';
 import { isOnline } from '../../nodes/liveness.ts';
 import { isWholeChain } from '../../nodes/whole-chain.ts';
+import { forkHeightOf } from '../release/release-spec.ts';
 import { checkpointPolicyOf, leavesOneWayData } from '../release/rollout-checkpoints.ts';
 import { loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles } from '../snapshot/chain-facts.ts';
@@ -74,6 +75,7 @@ export async function loadRollbackNodes(
         restoresWholeChain,
         checkpointAt: checkpointOf(rollout, row, now)?.taken_at ?? null,
         keepData,
+        forkHeight: forkHeightOf(rollout),
       }),
     }))
     .sort(rollbackOrder);
@@ -124,8 +126,10 @@ export function riskToAcknowledge(rollout: RolloutRow, nodes: readonly RollbackN
   const risky = nodes.filter(({ needsAcknowledgement }) => needsAcknowledgement);
   const worst = risky.find(({ risk }) => risk !== 'checkpoint') ?? risky[0];
   if (worst === undefined) return null;
+  const height = forkHeightOf(rollout);
+  const what = height === null ? 'migrates the chain data of' : `was installed for the fork at height ${height} on`;
   return [
-    `${rollout.binary_name} ${rollout.target_version} migrates the chain data of ${namesText(risky.map(({ name }) => name))}.`,
+    `${rollout.binary_name} ${rollout.target_version} ${what} ${namesText(risky.map(({ name }) => name))}.`,
     `On ${worst.name}: ${worst.message}`,
     'To roll back anyway, set acknowledge_state_risk (--acknowledge-state-risk).',
     ...(rollout.recovery_plan === null ? [] : [`Recovery plan: ${rollout.recovery_plan.trim()}`]),

@@ -21,6 +21,8 @@ export interface ReleaseSpec {
   readonly target_files?: readonly ReleaseFile[];
   readonly config_edits?: readonly WireConfigEdit[];
   readonly halt_config?: WireConfigEdit;
+  /** The manifest declares a halt height. Agents can also swap at a height that the chain runs through. */
+  readonly halts?: true;
   readonly free_space_gb?: number;
   readonly container_args?: WireArgsChange;
   /** The manifest has `drift: fail` written out. */
@@ -46,6 +48,7 @@ export function releaseSpecOfManifest(manifest: UpgradeManifest): ReleaseSpec | 
     ...(target_files && { target_files }),
     ...(config_edits.length > 0 && { config_edits: config_edits.map(wireConfigEdit) }),
     ...(fork?.halt_config && fork.halt_height && { halt_config: wireHaltConfig(fork.halt_config, fork.halt_height) }),
+    ...(fork?.halt_height && { halts: true }),
     ...(free_space_gb !== undefined && { free_space_gb }),
     ...(container && { container_args: wireArgsChange(container.args) }),
     ...(manifest.link === 'follow' && { follow_link: true }),
@@ -71,4 +74,10 @@ export function planNameOf(
   if (rollout.activation !== 'plan') return null;
   // Rollouts stored before `plan_name` existed fall back to their release name or upgrade id.
   return rollout.plan_name ?? rollout.release_name ?? rollout.upgrade_id;
+}
+
+/** The height of a rollout that is known to be a fork; null for any other. */
+export function forkHeightOf(rollout: RolloutRow): number | null {
+  const { halts, halt_config } = releaseSpecOf(rollout);
+  return rollout.activation === 'plan' || halts || halt_config ? rollout.start_at_height : null;
 }
