@@ -69,6 +69,16 @@ it('bans the old validator until its standby is stopped, and the plan says so', 
   await eventually(() => expect(old.bans()).toEqual([]));
 });
 
+it('keeps the old validator locked while the standby keeps restarting, and not once it stays down', async () => {
+  const { old, standby, ban } = await failover(['AA']);
+  const bans = async () => startBansOf(await loadSharedKeys(fixture.db)).get(old.nodeId);
+  await standby.report({ ...down(true), restarts: 1 });
+  expect(await bans()).toMatchObject([ban]);
+  const earlier = { restart_times: [new Date(Date.now() - 120_000)] };
+  await fixture.db.updateTable('node_components').set(earlier).where('node_id', '=', standby.nodeId).execute();
+  expect(await bans()).toMatchObject([{ ...ban, holderRuns: false }]);
+});
+
 it('does not take a signer for stopped while its runtime cannot be read', async () => {
   const { old, standby, ban } = await failover(['AA']);
   await old.report(asking('AA'));

@@ -55,7 +55,8 @@ const WAS_IN_COMMAND = sql`exists (
 
 /** Every component of these nodes, by node id and name. */
 export async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<Map<string, KeyHolder>> {
-  const isRecent = sql`c.updated_at > now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000})`;
+  const recently = sql`now() - make_interval(secs => ${OFFLINE_AFTER_MS / 1000})`;
+  const isRecent = sql`c.updated_at > ${recently}`;
   const { rows } = await sql<KeyHolder>`
     select n.id as "nodeId", n.name, c.binary_name as "binaryName",
            case when c.keys_loaded_at = c.updated_at then 'loaded'
@@ -63,6 +64,7 @@ export async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<M
                 when c.crashed then 'crashed'
                 when not ${isRecent} and ${WAS_IN_COMMAND} then 'starting' else 'stopped' end as state,
            ${isRecent} and not ${IS_UNREADABLE} as "isReporting",
+           (c.restart_times[1] > ${recently}) is true as "isRestarted",
            coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt",
            (extract(epoch from c.updated_at) * 1000)::float8 as "reportedAt"
       from nodes n join node_components c on c.node_id = n.id

@@ -4,7 +4,7 @@ import { OFFLINE_AFTER_MS } from '../node/silence.ts';
 export interface StartBan {
   readonly binaryName: string;
   readonly holder: string;
-  /** False if it has crashed or its agent is offline. A person can then know better, but no automatic start can. */
+  /** False if it stays down after a crash, or its agent is offline. A person can then know better, but no automatic start can. */
   readonly holderRuns: boolean;
   /** Epoch milliseconds at which it was last seen with the key. A host stores it by its own clock. */
   readonly holderSeenAt?: number;
@@ -36,6 +36,8 @@ export interface KeyHolder {
   readonly binaryName: string;
   /** `loaded`: its running process names its keys. `starting`: it runs without doing so, starts, stops or is being upgraded. */
   readonly state: 'loaded' | 'starting' | 'crashed' | 'stopped';
+  /** It has just been restarted after a crash, so a further crash does not keep it down either. */
+  readonly isRestarted?: boolean;
   /** False if `state` is only the last that was heard. */
   readonly isReporting: boolean;
   /** It is silent, and counts as reporting only because the control plane has been away. */
@@ -71,7 +73,8 @@ export function isUnaccountedFor({ state, isReporting, isPresumed = false }: Key
  * restart does not free the old validator.
  */
 export function startBanOf(own: KeyHolder, holders: readonly KeyHolder[]): StartBan | null {
-  const runs = ({ state, isReporting }: KeyHolder): boolean => state !== 'crashed' && isReporting;
+  const runs = ({ state, isReporting, isRestarted = false }: KeyHolder): boolean =>
+    (state !== 'crashed' || isRestarted) && isReporting;
   const rivals = holders.filter(
     (other) =>
       other.nodeId !== own.nodeId &&
