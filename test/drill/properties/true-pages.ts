@@ -63,7 +63,7 @@ export const truePages: Property = {
         return signer ? [[incident.id, `${signer} signs, and this page does not name it: ${incident.summary}`]] : [];
       }),
   }),
-  // That node has the newer signing state.
+  // That node may have the newer signing state.
   'page-hides-the-last-signer': whileHeard({
     seconds: NOTICE_SECONDS,
     find: (now) =>

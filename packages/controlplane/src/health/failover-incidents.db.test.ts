@@ -174,6 +174,7 @@ it("warns of the old validator's signing state when its standby has stopped too"
   const { name } = await findNode(fixture.db, standby.nodeId);
   const pageOf = async (node) => (await node.incidents()).find(({ category }) => category === 'validator_not_signing');
   expect((await pageOf(old)).summary).toContain(`${name} has run with its key since. Do not start`);
+  expect((await pageOf(old)).summary, 'a brief run may have signed nothing').toContain('the greater height');
   expect((await pageOf(standby)).summary).toContain('Read its log');
 });
 

@@ -120,7 +120,7 @@ interface Rivals {
   readonly successor: string | undefined;
   /** It was not seen to stop. No ban names it once this node has loaded the key too, even for a moment at boot. */
   readonly silent: string | undefined;
-  /** It has run with the key since. No ban names it once it is stopped, but it has the newer signing state. */
+  /** It has run with the key since. No ban names it once it is stopped, but it may have the newer signing state. */
   readonly later: string | undefined;
   /** Its start waits for their reports. */
   readonly awaited: readonly string[];
@@ -223,7 +223,7 @@ function adviceOf(
       : `Its agent does not start it, because its key may be in use on ${someNames(awaited)}. Make sure that no other node signs. Then, once the upgrade has left ${node} down, run hoodcloud-agent start-node --force on its host.`;
   if (holder) return warning(holder, 'taken over its');
   if (later && !silent && !hasNoBlocks && awaited.length === 0)
-    return `${left}${later} has run with its key since. Do not start ${node} unless you are failing back, with the signing state of ${later}.`;
+    return `${left}${later} has run with its key since. Do not start ${node} until you know that ${later} stays stopped, and that ${node} has the signing state with the greater height.`;
   return `${left}${next} ${silent ? warning(silent, 'the same') : `${peers}Do not start its key on another host until this one is stopped for certain.`}`;
 }
 
