@@ -1,3 +1,4 @@
+import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { listNodeUpgrades } from '../nodes/node-upgrades.ts';
@@ -42,6 +43,23 @@ it('a crash after the check opens an incident that names the rollout and offers 
     },
   ]);
   expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toMatchObject([{ regressedAt: expect.any(Number) }]);
+});
+
+it.each([
+  ['has swapped for it', 'activated', undefined, false],
+  ['has halted for it', 'armed', { height: 500n, planName: 'v2' }, false],
+  ['has the plan file of an earlier one', 'armed', { height: 300n, planName: 'v1' }, true],
+  ['is only armed', 'armed', undefined, true],
+])('a patch is followed by a fork, and its crashed node %s', async (_, stage_state, haltNotice, isBlamed) => {
+  const node = await aNode();
+  await passedCheck(node);
+  const fork = await insertRollout(fixture.db, { status: 'canceled', start_at_height: 500 });
+  const later = new Date(Date.now() + 1_000);
+  await insertRolloutNode(fixture.db, fork, node.nodeId, { stage_state, stage_changed_at: later });
+  // Its last known height is far from the fork, as after an outage of the control plane.
+  await node.report({ restarts: 1, haltNotice });
+  await node.watch();
+  expect((await node.incidents()).some(({ category }) => category === 'upgrade_regressed')).toBe(isBlamed);
 });
 
 it('one crash is one page, although each component of a group has a watch', async () => {

@@ -97,6 +97,17 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
 }
 
 /**
+ * The node of the check `v` has halted or swapped for a later fork. The control plane starts that attempt late after an
+ * outage, and the height that it knows is then no longer the fork's.
+ */
+const IS_IN_LATER_FORK = sql`exists (
+  select from rollout_nodes later join rollouts fork on fork.id = later.rollout_id
+    join node_components part on part.node_id = later.node_id and part.binary_name = fork.binary_name
+   where later.node_id = v.node_id and later.status = 'pending'
+     and (later.stage_state = 'activated' and later.stage_changed_at > v.ended_at
+          or later.stage_state = 'armed' and part.halt_height - fork.start_at_height in (0, 1)))`;
+
+/**
  * The watched checks whose heartbeats are worth reading. A node that exits at the next fork's height has not crashed,
  * and neither counts a component that was not healthy before.
  */
@@ -121,7 +132,7 @@ async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<st
      where v.watch_until is not null and n.state <> 'maintenance' and n.last_heartbeat_at > ${heardSince}
        and (v.watch_reason is not null or c.has_release and (
               c.crashed is not null or ${mayBeUnwell(now)} or rn.id in (table latest)))
-       and not ${HAS_LATER_ATTEMPT}`.execute(db);
+       and not ${HAS_LATER_ATTEMPT} and not ${IS_IN_LATER_FORK}`.execute(db);
   return new Map(rows.map((row) => [row.id, row]));
 }
 
