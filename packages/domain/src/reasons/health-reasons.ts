@@ -142,7 +142,8 @@ export const HEALTH_REASONS = {
   },
   health_check_abandoned: {
     severity: 'warning',
-    sentence: 'The health check was ended without a result. The node was left running on the new version.',
+    sentence:
+      'The health check was ended without a result. The new version stays installed, and the node was left as it was.',
   },
   catching_up: {
     severity: 'info',

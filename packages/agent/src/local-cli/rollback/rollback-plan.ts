@@ -83,7 +83,11 @@ function named(records: readonly AttemptRecord[], attemptId: string): AttemptRec
     throw new AgentError('unknown_attempt', `there is no attempt ${attemptId} here: see \`hoodcloud-agent history\``);
   }
   if (record.outcome === 'completed' && undoneLocally(records, attemptId) === undefined) return record;
-  throw new AgentError('nothing_to_roll_back', `attempt ${attemptId} was already rolled back`);
+  const why =
+    record.outcome === 'failed_rollback'
+      ? 'has failed, and a later upgrade has replaced it'
+      : 'was already rolled back';
+  throw new AgentError('nothing_to_roll_back', `attempt ${attemptId} ${why}`);
 }
 
 /** Configs as they were before the attempt: each from the oldest backup since then that has it. */
