@@ -3,9 +3,13 @@ import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import { storableJson } from '../db/storable-json.ts';
 
-/** Whether a later attempt has started on the node of the check `v`, which is then judged by that attempt. */
+/**
+ * Whether a later attempt has started on the node of the check `v`, which is then judged by that attempt. An armed
+ * host starts one by itself, which a paused or canceled fork never takes up.
+ */
 export const HAS_LATER_ATTEMPT: RawBuilder<boolean> = sql<boolean>`exists (
-  select from rollout_nodes later where later.node_id = v.node_id and later.started_at > v.ended_at)`;
+  select from rollout_nodes later where later.node_id = v.node_id and (later.started_at > v.ended_at
+    or later.started_at is null and later.stage_state = 'activated' and later.stage_changed_at > v.ended_at))`;
 
 /**
  * Records what the watch after a passed check has found, or that the node is well again. A regression ends the watch,

@@ -46,21 +46,49 @@ it('a crash after the check opens an incident that names the rollout and offers 
 });
 
 it.each([
-  ['has swapped for it', 'activated', undefined, false],
-  ['has halted for it', 'armed', { height: 500n, planName: 'v2' }, false],
-  ['has the plan file of an earlier one', 'armed', { height: 300n, planName: 'v1' }, true],
-  ['is only armed', 'armed', undefined, true],
-])('a patch is followed by a fork, and its crashed node %s', async (_, stage_state, haltNotice, isBlamed) => {
+  ['has swapped for it', 'pending', 'activated', false],
+  ['had swapped before it was canceled', 'skipped', 'activated', false],
+  ['is only armed', 'pending', 'armed', true],
+])('a patch is followed by a fork, and its crashed node %s', async (_, status, stage_state, isBlamed) => {
   const node = await aNode();
   await passedCheck(node);
   const fork = await insertRollout(fixture.db, { status: 'canceled', start_at_height: 500 });
   const later = new Date(Date.now() + 1_000);
-  await insertRolloutNode(fixture.db, fork, node.nodeId, { stage_state, stage_changed_at: later });
-  // Its last known height is far from the fork, as after an outage of the control plane.
-  await node.report({ restarts: 1, haltNotice });
+  await insertRolloutNode(fixture.db, fork, node.nodeId, { status, stage_state, stage_changed_at: later });
+  await node.report({ restarts: 1 });
   await node.watch();
   expect((await node.incidents()).some(({ category }) => category === 'upgrade_regressed')).toBe(isBlamed);
 });
+
+it.each([
+  ['has halted for a fork while the control plane was away', 100n, 120, false],
+  ['has a plan file that was written ahead', 100n, 5, true],
+  ['has the plan file of an earlier fork', 2n, 120, true],
+])('a node crashes after a patch, and %s', async (_, height, unseenSeconds, isBlamed) => {
+  const node = await aNode();
+  await passedCheck(node);
+  await node.report({ restarts: 1, haltNotice: { height, planName: 'v2' } });
+  await node.set({ height_grew_at: new Date(Date.now() - unseenSeconds * 1000) });
+  await node.watch();
+  expect((await node.incidents()).some(({ category }) => category === 'upgrade_regressed')).toBe(isBlamed);
+});
+
+it.each(['halted', 'swapped'])(
+  'a doubt about a patch keeps no page back once its node has %s for a fork',
+  async (how) => {
+    const node = await aNode();
+    const { id } = await passedCheck(node);
+    const watch_reason = JSON.stringify({ code: 'fell_behind' });
+    await fixture.db.updateTable('health_validations').set({ watch_reason }).where('id', '=', id).execute();
+    const fork = await insertRollout(fixture.db, { status: 'canceled', start_at_height: 100 });
+    const stage_state = how === 'swapped' ? 'activated' : 'armed';
+    await insertRolloutNode(fixture.db, fork, node.nodeId, { stage_state, stage_changed_at: NOW });
+    await node.report({ restarts: 1, haltNotice: { height: 100n, planName: 'v2' } });
+    await node.set({ height_grew_at: new Date(Date.now() - 120_000) });
+    await node.watch();
+    expect(await fixture.validationRow(id)).toMatchObject({ watch_reason: null, regressed_at: null });
+  },
+);
 
 it('one crash is one page, although each component of a group has a watch', async () => {
   const node = await aNode();

@@ -41,6 +41,8 @@ interface Suspect {
   readonly wasForced: boolean;
   readonly crashed: readonly string[];
   readonly isLatest: boolean;
+  /** A fork explains whatever it shows. */
+  readonly hasHalted: boolean;
   readonly version: string;
   readonly groupId: string | null;
 }
@@ -89,7 +91,7 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
           excusedAt: excusedAt.get(check.id) ?? 0,
           ...(wasForced && { readings: [] }),
         });
-        if (await record(db, check, suspect, verdict)) changed += 1;
+        if (await record(db, check, suspect, suspect.hasHalted ? { kind: 'well' } : verdict)) changed += 1;
       }
       return changed;
     },
@@ -97,15 +99,11 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
 }
 
 /**
- * The node of the check `v` has halted or swapped for a later fork. The control plane starts that attempt late after an
- * outage, and the height that it knows is then no longer the fork's.
+ * The component `c` names a halt beyond the last known height of its node `n`, which has had the time to get there, as
+ * in an outage of the control plane. A plan file alone may have been written ahead. Blocks may come twice as fast.
  */
-const IS_IN_LATER_FORK = sql`exists (
-  select from rollout_nodes later join rollouts fork on fork.id = later.rollout_id
-    join node_components part on part.node_id = later.node_id and part.binary_name = fork.binary_name
-   where later.node_id = v.node_id and later.status = 'pending'
-     and (later.stage_state = 'activated' and later.stage_changed_at > v.ended_at
-          or later.stage_state = 'armed' and part.halt_height - fork.start_at_height in (0, 1)))`;
+const HAS_HALTED_UNSEEN = sql`c.halt_height - n.height between 2 and 2000 * extract(epoch from now() - n.height_grew_at)
+  / coalesce((select nullif(block_interval_ms, 0) from chain_heights where chain_profile_id = n.chain_profile_id), 2000)`;
 
 /**
  * The watched checks whose heartbeats are worth reading. A node that exits at the next fork's height has not crashed,
@@ -118,7 +116,7 @@ async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<st
         from rollouts o where o.status in ('running', 'paused') and o.strategy <> 'all_at_once')
     select v.id, extract(epoch from v.ended_at)::float8 * 1000 as "passedAt", coalesce(c.crashed, '{}') as crashed,
            v.reasons -> 0 ->> 'code' = 'passed_by_operator' as "wasForced", o.target_version as version,
-           o.group_id as "groupId", (rn.id in (table latest)) is true as "isLatest"
+           o.group_id as "groupId", (rn.id in (table latest)) is true as "isLatest", c.has_halted is true as "hasHalted"
       from health_validations v
       join nodes n on n.id = v.node_id
       join rollout_nodes rn on rn.id = v.rollout_node_id
@@ -127,12 +125,13 @@ async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<st
         select array_agg(binary_name::text) filter (
                  where (crashed or restart_times[1] > v.ended_at) and not ${IS_AT_HALT_HEIGHT}
                    and (binary_name = v.binary_name or v.baseline -> 'othersWell' ? binary_name)) as crashed,
+               bool_or(${HAS_HALTED_UNSEEN}) as has_halted,
                bool_or(binary_name = v.binary_name and v.expected_checksum in (installed_checksum, '')) as has_release
           from node_components c where node_id = n.id) c
      where v.watch_until is not null and n.state <> 'maintenance' and n.last_heartbeat_at > ${heardSince}
        and (v.watch_reason is not null or c.has_release and (
               c.crashed is not null or ${mayBeUnwell(now)} or rn.id in (table latest)))
-       and not ${HAS_LATER_ATTEMPT} and not ${IS_IN_LATER_FORK}`.execute(db);
+       and not ${HAS_LATER_ATTEMPT}`.execute(db);
   return new Map(rows.map((row) => [row.id, row]));
 }
 
