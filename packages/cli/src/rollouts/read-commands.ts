@@ -109,7 +109,7 @@ async function logs(io: CommandIo, [given = '', node = '']: readonly string[]): 
   const answer = await io.api.get<RolloutNodeLogs>(PATHS.rolloutNodeLogs(id, nodeId));
   io.answerVerbatim(answer, ({ lines }) => lines.map((line) => `${oneLine(line)}\n`).join(''));
   if (answer.lines.length === 0)
-    io.remark(`No version failed on ${answer.node_name} in this rollout, so no log was stored.`);
+    io.remark(`This rollout has no log of ${answer.node_name}. It stores one when it records a failure.`);
 }
 
 async function events(io: CommandIo, [given = '']: readonly string[], flags: EventsFlags): Promise<void> {

@@ -90,6 +90,16 @@ it.each(['halted', 'swapped'])(
   },
 );
 
+it('the page for a node that has swapped by itself names the fork, and not the patch before it', async () => {
+  const node = await aNode({ chain: 'swapped' });
+  const patch = await insertRollout(fixture.db, { chain_profile_id: 'swapped', status: 'completed' });
+  await insertRolloutNode(fixture.db, patch, node.nodeId, { status: 'succeeded', attempt_count: 1, ended_at: NOW });
+  const fork = await insertRollout(fixture.db, { chain_profile_id: 'swapped', status: 'paused', start_at_height: 500 });
+  await insertRolloutNode(fixture.db, fork, node.nodeId, { stage_state: 'activated' });
+  await node.report({ active: false, crashed: true, mainPid: 0 });
+  expect(await node.incidents(600)).toMatchObject([{ summary: expect.stringContaining(`rollout ${fork}`) }]);
+});
+
 it('one crash is one page, although each component of a group has a watch', async () => {
   const node = await aNode();
   for (const _ of [1, 2]) {

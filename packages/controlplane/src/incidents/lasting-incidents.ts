@@ -168,7 +168,8 @@ async function rolloutBefore(
        and coalesce(o.ended_at, now()) > now() - interval '1 hour'
        and (o.started_at > now() - make_interval(secs => ${lastsMs / 1000})) is not true
        and (n.id = ${nodeId} or ${!isLocal})
-       and rn.attempt_count > 0 and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
+       and (rn.attempt_count > 0 or rn.stage_state = 'activated')
+       and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
      order by (n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true desc, rn.ended_at desc limit 1`.execute(
     db,
   );

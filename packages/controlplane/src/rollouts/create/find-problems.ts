@@ -19,6 +19,7 @@ import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import { batchOrderOf } from '../store/batch-order-of.ts';
 import type { ChainOwner } from '../store/chain-owner.ts';
 import type { TargetSources } from '../targets/evaluate-targets.ts';
+import { crossedForkProblems } from './crossed-forks.ts';
 import { claimProblems, haltHeightProblems } from './fork-checks.ts';
 import { unacknowledgedShare } from './power-shares.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
@@ -47,6 +48,7 @@ export async function findProblems(
     ),
     ...(await uploadProblems(db, downloadsOf(targetArtifacts(draft.upgrade)))),
     ...haltHeightProblems(draft, fleet.configs),
+    ...(await crossedForkProblems(db, draft, nodes)),
     ...(power === null ? [] : await quorumProblems(db, power, draft, eligible, id)),
   ];
 }
