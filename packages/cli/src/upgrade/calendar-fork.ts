@@ -64,6 +64,6 @@ function namedFork<Dated extends KnownFork & CalendarFork>(dated: readonly Dated
   const known = dated.length === 0 ? '' : ` It has ${dated.map(knownForkText).join(' and ')}.`;
   const what = named.length === 0 ? 'no plan' : 'several heights for the plan';
   throw new UsageError(oneLine(`The calendar has ${what} "${name}".${known}`), {
-    next: 'check the name against the proposal, or add --fork-height',
+    next: 'check the name against the proposal, or add --fork-height; if all nodes are past the fork, leave out --fork-plan',
   });
 }

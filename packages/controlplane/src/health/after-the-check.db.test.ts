@@ -73,6 +73,16 @@ it.each([
   expect((await node.incidents()).some(({ category }) => category === 'upgrade_regressed')).toBe(isBlamed);
 });
 
+it('a patch is not blamed when its node halts for a fork while it catches up with its chain', async () => {
+  const node = await aNode({ chain: 'ahead' });
+  await passedCheck(node);
+  await node.report({ restarts: 1, haltNotice: { height: 100n, planName: 'v2' } });
+  await sql`insert into chain_heights (chain_profile_id, best_height, grew_at) values ('ahead', 130, now())
+            on conflict (chain_profile_id) do update set best_height = 130`.execute(fixture.db);
+  await node.watch();
+  expect((await node.incidents()).map(({ category }) => category)).not.toContain('upgrade_regressed');
+});
+
 it.each(['halted', 'swapped'])(
   'a doubt about a patch keeps no page back once its node has %s for a fork',
   async (how) => {

@@ -99,11 +99,12 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
 }
 
 /**
- * The component `c` names a halt beyond the last known height of its node `n`, which has had the time to get there, as
- * in an outage of the control plane. A plan file alone may have been written ahead. Blocks may come twice as fast.
+ * The component `c` names a halt beyond the last known height of its node `n`. A plan file may have been written ahead,
+ * so the chain must be there already, or have had the time at twice its usual speed, as in an outage of the server.
  */
-const HAS_HALTED_UNSEEN = sql`c.halt_height - n.height between 2 and 2000 * extract(epoch from now() - n.height_grew_at)
-  / coalesce((select nullif(block_interval_ms, 0) from chain_heights where chain_profile_id = n.chain_profile_id), 2000)`;
+const HAS_HALTED_UNSEEN = sql`c.halt_height > n.height + 1 and (
+  c.halt_height <= h.best_height + 1
+  or (c.halt_height - n.height) * coalesce(h.block_interval_ms, 2000) / 2 <= extract(epoch from now() - n.height_grew_at) * 1000)`;
 
 /**
  * The watched checks whose heartbeats are worth reading. A node that exits at the next fork's height has not crashed,
@@ -121,6 +122,7 @@ async function loadSuspects(db: Db, now: Date, heardSince: Date): Promise<Map<st
       join nodes n on n.id = v.node_id
       join rollout_nodes rn on rn.id = v.rollout_node_id
       join rollouts o on o.id = rn.rollout_id
+      left join chain_heights h on h.chain_profile_id = n.chain_profile_id
      cross join lateral (
         select array_agg(binary_name::text) filter (
                  where (crashed or restart_times[1] > v.ended_at) and not ${IS_AT_HALT_HEIGHT}

@@ -1,4 +1,4 @@
-import { compareBaseVersions, isSameMinor } from '../release/find/compare-versions.ts';
+import { compareBaseVersions, isSameMinor, versionStep } from '../release/find/compare-versions.ts';
 import type { VersionScheme } from '../release/find/version-scheme.ts';
 
 /** The versions that nodes ran before a fork, and the one that they were given for it. */
@@ -7,9 +7,13 @@ export interface ForkVersions {
   readonly release: string;
 }
 
-/** Whether a version is known to lack a fork: it is no newer than one that the fork replaced, or only a patch of that. */
+/**
+ * Whether a version lacks a fork: it is of an earlier major version than the fork's release, no newer than one that the
+ * fork replaced, or only a patch of that. Others in between may be earlier releases for the same fork.
+ */
 export function lacksFork(version: string, { before, release }: ForkVersions, scheme?: VersionScheme): boolean {
   if ((compareBaseVersions(version, release, scheme) ?? 0) >= 0) return false;
+  if (versionStep(version, release, scheme) === 'major') return true;
   return before.some(
     (old) =>
       (compareBaseVersions(version, old, scheme) ?? 1) <= 0 ||

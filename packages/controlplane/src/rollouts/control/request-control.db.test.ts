@@ -256,6 +256,20 @@ describe('controls that act on rows', () => {
     }
   });
 
+  it.each([
+    ['an earlier', 'rolled_back', -60_000, 200],
+    ['an earlier', 'failed', -60_000, 200],
+    ['a later', 'failed', 60_000, 409],
+  ] as const)('a skipped node is retried after the rollback of %s rollout is %s there', async (_, status, ms, code) => {
+    const { db } = api.database;
+    const id = await insertRollout(db, { status: 'completed' });
+    await insertRolloutNode(db, id, nodes.failed, { status: 'skipped', ended_at: new Date(2000) });
+    const other = await insertRollout(db, { status, direction: 'rollback', created_at: new Date(Date.now() + ms) });
+    const attempt = { attempt_count: 2, attempt_direction: 'rollback', started_at: new Date() } as const;
+    await insertRolloutNode(db, other, nodes.failed, { status, ...attempt });
+    expect((await order('retry', id)).status).toBe(code);
+  });
+
   it('a rollout that is being canceled accepts only a rollback', async () => {
     const id = await rolloutIn('running');
     await order('cancel', id);

@@ -1,3 +1,4 @@
+import { namesText } from '@hoodcloud/contracts/http/plan-text';
 import type { FieldError } from '@hoodcloud/contracts/http/problem';
 import { forkText } from '@hoodcloud/domain/fork/fork';
 import {
@@ -14,6 +15,7 @@ import type { Db } from '../../db/database.ts';
 import { checksumsOf } from '../release/release-trust.ts';
 import { loadForkPositions } from '../snapshot/load-fork-positions.ts';
 import { loadKnownForks } from '../snapshot/load-known-forks.ts';
+import { namesPast } from './crossed-forks.ts';
 import type { RolloutDraft } from './rollout-draft.ts';
 import type { PlannedNode } from './survey-fleet.ts';
 
@@ -52,7 +54,8 @@ export async function checkCalendar(
     };
   }
   if (upgrade.fork !== undefined) {
-    return { problems: [], warnings: [...mismatches(draft, forks), ...(await leftOut(db, draft, nodes))] };
+    const past = await alreadyPast(db, upgrade.fork.height, eligible);
+    return { problems: [], warnings: [...past, ...mismatches(draft, forks), ...(await leftOut(db, draft, nodes))] };
   }
   const unnamed = forks.filter((fork) => fork !== match?.fork && !hasNamedRelease(fork, running));
   const warnings = unnamed.map(
@@ -108,6 +111,15 @@ function mismatches({ upgrade: { fork } }: RolloutDraft, forks: readonly KnownFo
   if (fork === undefined || plans.length === 0 || plans.some(isIt)) return [];
   return [
     `The rollout is for ${forkText(fork)}, but the chain's governance has ${plans.map(knownForkText).join(' and ')}.`,
+  ];
+}
+
+/** Nothing is left to wait for on a node that has crossed, and a fork has no batches. */
+async function alreadyPast(db: Db, height: number, eligible: readonly PlannedNode[]): Promise<string[]> {
+  const names = await namesPast(db, height, eligible);
+  if (names.length === 0) return [];
+  return [
+    `${namesText(names)} ${names.length === 1 ? 'is' : 'are'} past height ${height}. Nodes that have crossed the fork are restarted at once and together. To upgrade them in batches, declare no fork.`,
   ];
 }
 

@@ -42,17 +42,20 @@ async function violations(target_version: string, fields: object = {}): Promise<
   return body.violations;
 }
 
-it.each(['v1.0.4', 'v0.9.0', 'v1.0.9'])('a node that has crossed a fork gets %s only if acknowledged', async (old) => {
-  await fork();
-  expect(await violations(old)).toMatchObject([
-    {
-      field: 'acknowledge_state_risk',
-      code: 'state_risk_not_acknowledged',
-      message: expect.stringMatching(/before the fork at height 500, which rpc-1 has crossed/),
-    },
-  ]);
-  expect(await violations(old, { acknowledge_state_risk: true })).toEqual([]);
-});
+it.each(['v1.0.4', 'v0.9.0', 'v1.0.9', 'v1.3.0'])(
+  'a node that has crossed a fork gets %s only if acknowledged',
+  async (old) => {
+    await fork();
+    expect(await violations(old)).toMatchObject([
+      {
+        field: 'acknowledge_state_risk',
+        code: 'state_risk_not_acknowledged',
+        message: expect.stringMatching(/before the fork at height 500, which rpc-1 has crossed/),
+      },
+    ]);
+    expect(await violations(old, { acknowledge_state_risk: true })).toEqual([]);
+  },
+);
 
 it('knows the fork also if its rollout failed and a fix took the node across', async () => {
   await fork({ target_version: 'v2.0.0' }, { status: 'failed' });
@@ -88,4 +91,23 @@ it.each([
   await fork();
   await api.database.pool.query(change);
   expect(await violations('v1.0.9')).toEqual([]);
+});
+
+it.each([
+  [600, [expect.stringMatching(/rpc-1 is past height 500.*at once/)]],
+  [499, []],
+])('the plan for a fork says that a node at height %i is not waited for', async (height, expected) => {
+  await api.writeConfig('testchain/profile.yaml', `${TEST_PROFILE}  height_metric: height\n`);
+  await api.writeConfig(
+    'upgrades/testchain/v2.yaml',
+    JSON.stringify({
+      ...{ upgrade_id: 'v2', chain_profile_id: 'testchain', node_type: 'validator', binary_name: 'cometbft' },
+      ...{ target_version: 'v2.0.2', target_url: 'https://example.invalid/fix', target_checksum: checksumOf('b') },
+      fork: { plan: 'v2', height: 500 },
+    }),
+  );
+  await api.database.db.updateTable('nodes').set({ height }).execute();
+  const request = { chain_profile_id: 'testchain', node_type: 'validator', upgrade_id: 'v2' };
+  const { warnings } = (await api.call<RolloutPlanView>('POST', '/rollouts/plan', request)).body;
+  expect(warnings.filter((text) => text.includes('past height'))).toEqual(expected);
 });

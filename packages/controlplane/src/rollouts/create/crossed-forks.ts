@@ -39,13 +39,19 @@ export async function crossedForkProblems(
     const withFork = nodes.filter(
       ({ eligibility, version }) => eligibility.kind === 'eligible' && !lacksFork(version ?? '', versions, scheme),
     );
-    const { rows } = await sql<{ name: string }>`
-      select name from nodes where id = any(${withFork.map(({ id }) => id)}::uuid[]) and height > ${height}
-       order by name`.execute(db);
-    if (rows.length === 0) continue;
-    const crossed = `${namesText(rows.map(({ name }) => name))} ${rows.length === 1 ? 'has' : 'have'} crossed`;
+    const names = await namesPast(db, height, withFork);
+    if (names.length === 0) continue;
+    const crossed = `${namesText(names)} ${names.length === 1 ? 'has' : 'have'} crossed`;
     const message = `${binary} ${target} is from before the fork at height ${height}, which ${crossed}. ${forkRiskText(height)} To install it anyway, set acknowledge_state_risk (--acknowledge-state-risk).`;
     return [{ field: 'acknowledge_state_risk', code: 'state_risk_not_acknowledged', message }];
   }
   return [];
+}
+
+/** The names of those nodes that were last seen beyond a height. */
+export async function namesPast(db: Db, height: number, nodes: readonly PlannedNode[]): Promise<string[]> {
+  const { rows } = await sql<{ name: string }>`
+    select name from nodes where id = any(${nodes.map(({ id }) => id)}::uuid[]) and height > ${height}
+     order by name`.execute(db);
+  return rows.map(({ name }) => name);
 }

@@ -50,10 +50,16 @@ export async function newerRolloutOf(db: Db, rolloutId: string): Promise<string 
   return rows[0]?.id ?? null;
 }
 
-/** A newer rollout of the same binary that has changed this node since; null when none has. */
+/**
+ * A newer rollout of the same binary that has changed this node since; null when none has. The late rollback of an
+ * earlier release is no reason to keep this one from a node that it has not tried yet.
+ */
 export async function newerRolloutOfNode(db: Db, rolloutId: string, nodeId: string): Promise<string | null> {
   const { rows } = await sql<{ id: string | null }>`
-    select ${CHANGED_BY} as id from rollout_nodes mine
+    select (select other.id ${NEWER} and not ${IS_UNDONE}
+               and not (mine.attempt_count = 0 and newer.attempt_direction = 'rollback' and other.created_at < o.created_at)
+             order by newer.started_at desc limit 1) as id
+      from rollout_nodes mine join rollouts o on o.id = mine.rollout_id
      where mine.rollout_id = ${rolloutId} and mine.node_id = ${nodeId}`.execute(db);
   return rows[0]?.id ?? null;
 }

@@ -104,6 +104,11 @@ describe('conditions beyond the status', () => {
     expect(refusal('retry', 'failed', { ...back, node: { ...failed, attemptDirection: 'rollback' } })).toBe('legal');
   });
 
+  test('a retry does not restart a node that is already back', () => {
+    const node = { status: 'rolled_back', attemptDirection: 'rollback', newerRolloutId: null } as const;
+    expect(refusal('retry', 'rolled_back', { direction: 'rollback', node })).toBe('node_not_retryable');
+  });
+
   test('skip only for a pending node, or an offline one that the rollout waits for', () => {
     expect(
       refusal('skip', 'running', {

@@ -107,7 +107,7 @@ function rollback({ checkStalled, succeededNodes, newerRolloutId, status, direct
   if (newerRolloutId === null) return LEGAL;
   return refuse(
     'newer_rollout',
-    `Rollout ${newerRolloutId} has since changed nodes of this one: roll that one back, or cancel it if it upgraded none.`,
+    `Rollout ${newerRolloutId} has since changed nodes of this one, so it would have to be rolled back first, or canceled if it upgraded none. If it crossed a fork, roll out a fix instead.`,
   );
 }
 
@@ -136,10 +136,16 @@ function retry(facts: ControlFacts): ControlVerdict {
   if (direction === 'rollback' && node.attemptDirection === 'upgrade') {
     return refuse('rolled_back', 'The rollout was rolled back, so it no longer upgrades nodes: create a new rollout.');
   }
+  if (node.status === 'rolled_back' && node.attemptDirection === 'rollback') {
+    return refuse('node_not_retryable', 'The node is already back on its previous version.');
+  }
   const refusal = node.status === 'skipped' ? refusalOfSkipped(node, facts) : null;
   if (refusal) return refusal;
   if (node.newerRolloutId === null) return LEGAL;
-  return refuse('newer_rollout', `Rollout ${node.newerRolloutId} has since changed the node: retry it there.`);
+  return refuse(
+    'newer_rollout',
+    `Rollout ${node.newerRolloutId} has since worked on the node: retry it there if it failed, or start a new upgrade.`,
+  );
 }
 
 function skip({ node }: ControlFacts): ControlVerdict {
