@@ -92,7 +92,7 @@ export const truePages: Property = {
     find: (now) =>
       (now.sample.said?.incidents ?? [])
         .filter((incident) => blamesGoodRelease(now, incident))
-        .map(({ id, summary }) => [id, `nothing was done to this node, and its release is good: ${summary}`]),
+        .map(({ id, summary }) => [id, `this release is good, and has done nothing wrong: ${summary}`]),
   }),
   'key-page-repeated': whileHeard({
     seconds: 0,
@@ -172,13 +172,18 @@ function lastKnownSigner(now: Instant): string | undefined {
   return then?.signers.find((name) => then?.sample.said?.nodes[name]?.signing === 'signing');
 }
 
-function blamesGoodRelease(now: Instant, { category, node, summary }: Incident): boolean {
+function blamesGoodRelease(now: Instant, { id, category, node, summary }: Incident): boolean {
   if (category !== 'upgrade_regressed' || node === null) return false;
   // The product can see this cause.
   const hasLostSentries =
     Object.keys(now.sample.nodes).filter((name) => name.startsWith('sentry') && now.is('stopped', name)).length > 1;
   const isHit = now.was('interrupted', node) || (now.was('impaired', node) && !hasLostSentries);
-  return !isHit && summary.split(/[.,:]?(?: |$)/).some((word) => now.qualityOf(word) === 'good');
+  const blamed = summary.split(/[.,:]?(?: |$)/).find((word) => now.qualityOf(word) === 'good');
+  if (blamed === undefined || !isHit) return blamed !== undefined;
+  // The release before a fork has to halt for it, whatever else has happened to its node.
+  const { fork, samples } = now.history;
+  const opened = samples.find(({ said }) => said?.incidents.some((one) => one.id === id));
+  return fork !== undefined && blamed.startsWith('v1.') && (opened?.height ?? 0) >= fork.height;
 }
 
 function findings(now: Instant, text: string): Finding[] {
