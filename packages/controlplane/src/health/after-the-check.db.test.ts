@@ -62,6 +62,7 @@ it.each([
 
 it.each([
   ['has halted for a fork while the control plane was away', 100n, 120, false],
+  ['has halted for a fork between two heartbeats', 20n, 4, false],
   ['has a plan file that was written ahead', 100n, 5, true],
   ['has the plan file of an earlier fork', 2n, 120, true],
 ])('a node crashes after a patch, and %s', async (_, height, unseenSeconds, isBlamed) => {

@@ -1,3 +1,4 @@
+import { UNREPORTED_BLOCKS } from '@hoodcloud/domain/fork/fork-position';
 import { excusedUntil } from '@hoodcloud/domain/health/other-causes';
 import { type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
 import { VALIDATOR } from '@hoodcloud/domain/node/node-types';
@@ -100,10 +101,10 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
 
 /**
  * The component `c` names a halt beyond the last known height of its node `n`. A plan file may have been written ahead,
- * so the chain must be there already, or have had the time at twice its usual speed, as in an outage of the server.
+ * so the node must be close to it, or its chain must be there or have had the time at twice its usual speed.
  */
 const HAS_HALTED_UNSEEN = sql`c.halt_height > n.height + 1 and (
-  c.halt_height <= h.best_height + 1
+  c.halt_height <= greatest(n.height + ${UNREPORTED_BLOCKS}, h.best_height + 1)
   or (c.halt_height - n.height) * coalesce(h.block_interval_ms, 2000) / 2 <= extract(epoch from now() - n.height_grew_at) * 1000)`;
 
 /**
