@@ -247,7 +247,7 @@ describe('a newer attempt', () => {
   it('whose rollout is still paused must be canceled first', async () => {
     const { a, request } = await completed();
     const id = await newer(a, { status: 'rolled_back' }, 'paused');
-    expect((await request()).body.detail).toContain('cancel it');
+    expect((await request()).body.detail).toContain('canceled if it upgraded none');
     await api.call('POST', `/rollouts/${id}/cancel`, {});
     expect((await request()).status).toBe(200);
   });
