@@ -1,4 +1,4 @@
-import { sql } from 'kysely';
+import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 
 /**
@@ -31,8 +31,12 @@ const IS_UNDONE = sql`coalesce(case
   else newer.status = 'rolled_back' end, false)`;
 
 /** The id of a newer rollout whose change to the node of the row `mine` still stands, or null. */
-export const CHANGED_BY = sql<string | null>`(select other.id ${NEWER} and not ${IS_UNDONE}
-  order by newer.started_at desc limit 1)`;
+export const CHANGED_BY = changedBy(sql`false`);
+
+function changedBy(isIgnored: RawBuilder<unknown>): RawBuilder<string | null> {
+  return sql`(select other.id ${NEWER} and not ${IS_UNDONE} and not (${isIgnored})
+    order by newer.started_at desc limit 1)`;
+}
 
 /**
  * A newer rollout that must be rolled back or canceled before this one is; null when there is none. One that has only
@@ -55,10 +59,10 @@ export async function newerRolloutOf(db: Db, rolloutId: string): Promise<string 
  * earlier release is no reason to keep this one from a node that it has not tried yet.
  */
 export async function newerRolloutOfNode(db: Db, rolloutId: string, nodeId: string): Promise<string | null> {
+  const isLateRollback = sql`
+    mine.attempt_count = 0 and newer.attempt_direction = 'rollback' and other.created_at < o.created_at`;
   const { rows } = await sql<{ id: string | null }>`
-    select (select other.id ${NEWER} and not ${IS_UNDONE}
-               and not (mine.attempt_count = 0 and newer.attempt_direction = 'rollback' and other.created_at < o.created_at)
-             order by newer.started_at desc limit 1) as id
+    select ${changedBy(isLateRollback)} as id
       from rollout_nodes mine join rollouts o on o.id = mine.rollout_id
      where mine.rollout_id = ${rolloutId} and mine.node_id = ${nodeId}`.execute(db);
   return rows[0]?.id ?? null;

@@ -57,7 +57,7 @@ test.each([
   expect(broken(over)).toEqual([]);
 });
 
-test('a fork that is refused for another rollout is told what waiting may cost', () => {
+test('the refusal of a fork during another rollout says that no node is armed', () => {
   const messageFor = (isFork: boolean) => checkRolloutRules({ ...good, activeRolloutId: 'r0', isFork })[0]?.message;
   expect(messageFor(true)).toContain('This command has armed no node');
   expect(messageFor(false)).not.toContain('armed');
