@@ -12,6 +12,8 @@ export interface HaltMessage {
   readonly height: number;
   /** Empty for a halt height. */
   readonly planName: string;
+  /** The node has refused to start because of this halt, and has not logged a lower height since. */
+  readonly refusesToStart?: boolean;
 }
 
 /** The quotes are escaped when the message is the value of a log field. */
@@ -20,6 +22,11 @@ const UPGRADE_NEEDED = /UPGRADE \\*"(.{1,200}?)\\*" NEEDED at height:? (\d{1,15}
 const HALT_ERROR = /halt per configuration height (\d{1,15})\b/;
 /** Before 0.50, in the plain and the JSON log format. */
 const HALT_AND_EXIT = /halting node per configuration/;
+/**
+ * The program's last words, as cobra, a plain `main` or the SDK's template prints them. CometBFT replays its last block
+ * before it opens a port, and a logger never lets foreign text begin a line.
+ */
+const REFUSED_START = /^([\w.-]+: |\S+ ERR failure when running app err=")?error during handshake: error on replay: /;
 const HEIGHT_FIELD = /\bheight"?[=:] ?"?(\d{1,15})\b/;
 /** The SDK logs the title of every proposal. A quote there must not push the node's own message aside. */
 const PROPOSAL_TITLE = /\btitle"?[=:].*/;
@@ -35,12 +42,16 @@ export interface HostHeights {
   readonly recalled: RecalledHeights | null;
 }
 
-/** Outsiders can write into a log, so a message counts only if the host has seen the node close to its height. */
+/**
+ * Outsiders can write into a log, so a message counts only if the host has seen the node close to its height. A node
+ * that syncs gets there unseen, and proves it at its next start.
+ */
 export function isBacked(
-  { height: halt }: HaltMessage,
+  { height: halt, refusesToStart }: HaltMessage,
   { height, hasExited, unseenBlocks, recalled }: HostHeights,
 ): boolean {
   if (height !== null && height > halt) return false;
+  if (refusesToStart && hasExited) return true;
   if (isCloseTo(halt, recalled?.signed ?? null, 1)) return true;
   if (height !== null) return isCloseTo(halt, height, hasExited ? unseenBlocks : 1);
   return isCloseTo(halt, recalled?.remembered ?? null, hasExited ? UNREPORTED_BLOCKS : 1);
@@ -48,9 +59,15 @@ export function isBacked(
 
 /** The newest halt message in these log lines, which are oldest first. */
 export function findHaltMessage(lines: readonly string[]): HaltMessage | null {
-  for (const line of lines.toReversed()) {
-    const message = parseLine(stripVTControlCharacters(line).replace(PROPOSAL_TITLE, ''));
-    if (message !== null && message.height > 0) return message;
+  let lowestSince = Number.POSITIVE_INFINITY;
+  for (const raw of lines.toReversed()) {
+    const line = stripVTControlCharacters(raw).replace(PROPOSAL_TITLE, '');
+    const message = parseLine(line);
+    if (message !== null && message.height > 0)
+      return REFUSED_START.test(line) && lowestSince >= message.height - 1
+        ? { ...message, refusesToStart: true }
+        : message;
+    lowestSince = Math.min(lowestSince, Number(HEIGHT_FIELD.exec(line)?.[1] ?? lowestSince));
   }
   return null;
 }

@@ -175,3 +175,33 @@ test('a node whose RPC port failed long before its plan is swapped by its log an
   host.log.push(NEEDED);
   expect(await poll()).toBe('swap');
 });
+
+const REFUSED = 'error during handshake: error on replay: halt per configuration height 500 time 0';
+
+test.each([
+  ['as after a boot', null, REFUSED],
+  ['and prints its usage', null, `Error: ${REFUSED}\nUsage:\n  --halt-height uint   Block height at which to halt`],
+  ['and is in its next start', null, `${REFUSED}\nINF ABCI Handshake App Info height=499 module=consensus`],
+  ['with its name', null, `forkd: ${REFUSED}`],
+  ['by a logger', null, `3:04PM ERR failure when running app err="${REFUSED}"`],
+  ['between two polls', 35, REFUSED],
+])('a node that has synced to its halt unseen and refuses to start is swapped, %s', async (_, seenAt, log) => {
+  const poll = watch(null);
+  if (seenAt !== null) {
+    node.applied = seenAt;
+    expect(await poll()).toBe('wait');
+  }
+  await write('priv_validator_state.json', '{ "height": "30", "round": 0 }');
+  host.log.push(HALTED, ...log.split('\n'));
+  host.process = null;
+  expect(await poll()).toBe('swap');
+});
+
+test.each([
+  ['that an outsider has made it quote', [`ERR rejected peer moniker="${REFUSED}"`]],
+  ['from before its data was restored', [REFUSED, 'INF ABCI Handshake App Info height=35 module=consensus']],
+])('a node that is down is not swapped by a refusal %s', async (_, log) => {
+  host.log.push(...log);
+  host.process = null;
+  expect(await watch(null)()).toBe('other_plan');
+});
