@@ -19,6 +19,7 @@ afterAll(() => api.dispose());
 
 const sql = (text: string, ...values: unknown[]) => api.database.pool.query(text, values);
 const detail = async (id: string) => (await api.call<RolloutDetail>('GET', `/rollouts/${id}`)).body;
+const succeeded = async (id: string) => (await detail(id)).conditions.find(({ type }) => type === 'Succeeded')?.status;
 const signed = (identity: string, status: string) => ({
   signing: JSON.stringify({ status, turns: '', signedAs: { identity, count: 1 } }),
 });
@@ -83,6 +84,7 @@ describe('a node that is down through a fork', () => {
     expect(await rowOfB(fork)).toMatchObject(KEPT);
     const ended = await detail(fork);
     expect(ended).toMatchObject({ status: 'completed', fork: { verdict: { code: 'continued' } } });
+    expect.soft(await succeeded(fork)).toBe('true');
     expect.soft(ended.fork?.verdict.sentence).toContain('except for 1 stopped standby');
     expect.soft(forkReadinessText(ended.fork), 'it has not crossed').toBe('2 of 2 nodes ready');
     expect(ended.status_reason?.sentence).toMatch(/Down since before a fork.*: b\./);
@@ -110,6 +112,7 @@ describe('a node that is down through a fork', () => {
     await cross(fork);
     expect(await rowOfB(fork)).toMatchObject(KEPT);
     expect((await detail(fork)).fork?.verdict.code).toBe('own_nodes_broken');
+    expect(await succeeded(fork), 'only a node that somebody stopped may stay behind').toBe(String(!crashed));
     expect((await sql('select state from upcoming_upgrades')).rows).not.toEqual([{ state: 'done' }]);
     expect(await chain.incidents(300_000)).toEqual([expect.stringMatching(/^critical: /)]);
   });
@@ -138,6 +141,7 @@ describe('a node that is down through a fork', () => {
     const { chain, b, fork, rowOfB } = await crossed();
     await sql('update node_components set active = true where node_id = $1', b);
     await sql(`update nodes set state = 'syncing' where id = $1`, b);
+    expect(await succeeded(fork), 'it runs, and not the release').toBe('false');
     expect(await rowOfB(await chain.start('v2.0.1', 'c'))).toMatchObject({ status_reason: 'fork_not_crossed' });
     await sql('update nodes set height = $2 where id = $1', b, FORK_HEIGHT - 1);
     await sql(`update node_components set halt_height = $2, halt_plan = 'v2' where node_id = $1`, b, FORK_HEIGHT);

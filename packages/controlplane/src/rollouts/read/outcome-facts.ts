@@ -4,10 +4,12 @@ import { type OutcomeFacts, rolloutConditions } from '@hoodcloud/domain/rollout/
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { conditionView, storedReason, waitingView } from '../../http/views.ts';
+import { DOWN_AS } from '../../nodes/down-as.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 
 export interface OutcomeRow extends RolloutRow {
   readonly regressed: { readonly node: string; readonly why: Reason } | null;
+  readonly isBehindFork: boolean;
 }
 
 /** The first node that went wrong after the check of the attempt whose release it still has. */
@@ -20,13 +22,24 @@ const REGRESSED = sql<OutcomeRow['regressed']>`(
                       where later.rollout_node_id = rn.id and later.created_at > v.created_at)
    order by v.regressed_at limit 1)`;
 
+/** Only a standby and a node that somebody has stopped can do without the release of a fork. */
+const IS_BEHIND_FORK = sql<boolean>`(rollouts.activation <> 'rollout' and rollouts.succeeded_nodes < rollouts.total_nodes and exists (
+  select from rollout_nodes rn join nodes n on n.id = rn.node_id
+    join node_components c on c.node_id = n.id and c.binary_name = rollouts.binary_name
+   where rn.rollout_id = rollouts.id and rn.status = 'skipped' and rn.status_reason = 'stopped_before_fork'
+     and n.removed_at is null and coalesce(n.height, 0) <= rollouts.start_at_height + 1
+     and (c.active or c.crashed) and (${DOWN_AS}) is distinct from 'standby'))`;
+
 /** Selects rollouts with all that their conditions depend on. */
 export function selectOutcomes(db: Db) {
-  return db.selectFrom('rollouts').selectAll().select(REGRESSED.as('regressed'));
+  return db
+    .selectFrom('rollouts')
+    .selectAll()
+    .select([REGRESSED.as('regressed'), IS_BEHIND_FORK.as('isBehindFork')]);
 }
 
 /** The facts as of the rollout's last evaluation. */
-export function outcomeFacts({ regressed, ...row }: OutcomeRow): OutcomeFacts {
+export function outcomeFacts({ regressed, isBehindFork, ...row }: OutcomeRow): OutcomeFacts {
   const statusReason = storedReason(row.status_reason, row.status_reason_params);
   return {
     status: row.status,
@@ -35,6 +48,7 @@ export function outcomeFacts({ regressed, ...row }: OutcomeRow): OutcomeFacts {
     failedNodes: row.failed_nodes || Number(statusReason?.params.failed ?? 0),
     waitingFor: waitingView(row.last_decision)?.reasons ?? [],
     isBusy: false,
+    isBehindFork,
     regression: regressed && reason('upgrade_regressed', { node: regressed.node, why: messageOf(regressed.why) }),
   };
 }
