@@ -210,6 +210,15 @@ describe('the properties', () => {
     expect(faultsOf(historyWith(change))).not.toContain('called-unharmed');
   });
 
+  it('expect no word of the last signer in the page for a node that was started after it', () => {
+    const change = (sample) => {
+      Object.assign(sample.nodes.validator, DOWN);
+      pagedWithKey('rpc is not signing.')(sample);
+      rpc({ process: '2' })(sample);
+    };
+    expect(faultsOf(historyWith(change))).not.toContain('page-hides-the-last-signer');
+  });
+
   it('have no rule without a planted fault', () => {
     expect(PLANTED.map(([fault]) => fault)).toEqual(Object.values(PROPERTIES).flatMap(Object.keys));
   });

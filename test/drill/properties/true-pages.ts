@@ -63,15 +63,19 @@ export const truePages: Property = {
         return signer ? [[incident.id, `${signer} signs, and this page does not name it: ${incident.summary}`]] : [];
       }),
   }),
-  // That node may have the newer signing state.
+  // Whoever starts the stopped node must know that another may have the newer signing state.
   'page-hides-the-last-signer': whileHeard({
     seconds: NOTICE_SECONDS,
     find: (now) =>
       (now.sample.said?.incidents ?? []).flatMap(({ id, category, node, summary }): Finding[] => {
         if (category !== 'validator_not_signing' || now.signers.length > 0) return [];
-        const hasKey = now.sample.nodes[node ?? '']?.keyFile?.startsWith(now.history.validatorKey);
+        const { keyFile, process } = now.sample.nodes[node ?? ''] ?? {};
         const last = lastKnownSigner(now);
-        return hasKey && last && last !== node && !summary.includes(`${last} has `)
+        return !process &&
+          keyFile?.startsWith(now.history.validatorKey) &&
+          last &&
+          last !== node &&
+          !summary.includes(`${last} has `)
           ? [[id, `${last} has signed last, and this page does not name it: ${summary}`]]
           : [];
       }),
