@@ -40,7 +40,7 @@ export async function awaitKeyCheck(service: ManagedService, { onProgress, needs
     return onProgress(0, `Warning: ${runtime.serviceName()} is started, but ${doubt}.`);
   throw new AgentError(
     'key_unconfirmed',
-    `${runtime.serviceName()} was not started, because ${doubt}. The control plane and the chain's other nodes must be online, and no node with that key may be starting. If you know that no other node runs with the key, add --force`,
+    `${runtime.serviceName()} was not started, because ${doubt}. The control plane and the chain's other nodes must be online, which \`hoodctl node list\` shows, and no node with that key may be starting. If you know that no other node runs with the key, add --force`,
   );
 }
 

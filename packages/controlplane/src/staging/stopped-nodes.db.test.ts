@@ -85,6 +85,7 @@ describe('a node that is down through a fork', () => {
     const ended = await detail(fork);
     expect(ended).toMatchObject({ status: 'completed', fork: { verdict: { code: 'continued' } } });
     expect.soft(await succeeded(fork)).toBe('true');
+    expect.soft(JSON.stringify(ended.fork?.nodes)).toContain('is armed with the release');
     expect.soft(ended.fork?.verdict.sentence).toContain('except for 1 stopped standby');
     expect.soft(forkReadinessText(ended.fork), 'it has not crossed').toBe('2 of 2 nodes ready');
     expect(ended.status_reason?.sentence).toMatch(/Down since before a fork.*: b\./);

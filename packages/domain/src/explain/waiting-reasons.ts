@@ -195,7 +195,7 @@ export const WAITING_REASONS = {
   upgraded_node_unwell: { from: 'gate', next: 'Nothing: within about a minute the rollout continues or pauses.' },
   upgrade_regressed: {
     from: 'gate',
-    next: "Read the node's log. Roll back (hoodctl rollout rollback), or resume if the release is not the cause.",
+    next: "Read the node's log. If the release is the cause, roll back (hoodctl rollout rollback). If not, resume a paused rollout, or resolve the incident of one that has ended.",
     withoutRollback: "Read the node's log. If the release is the cause, cancel a paused rollout and roll out a fix.",
   },
   // limits

@@ -27,7 +27,8 @@ const STATES = {
   online: { isReady: true, text: 'is online; the rollout upgrades it at the height' },
   staged: { isReady: true, text: 'has the release; the rollout swaps it at the height' },
   armed: { isReady: true, text: 'is armed and swaps by itself at the height' },
-  standby: { isReady: true, text: 'is a stopped standby and has the release' },
+  armed_standby: { isReady: true, text: 'is a stopped standby, and is armed with the release' },
+  swapped_standby: { isReady: true, text: 'is a stopped standby and has the new binary' },
   approaching: { isReady: false, text: 'has not halted for the fork yet' },
   swapping: { isReady: false, text: 'has halted and is being swapped' },
   ahead: { isReady: false, text: 'has the new binary, but the chain is not known to be at the fork' },
@@ -94,7 +95,8 @@ function stateOf(node: JudgedForkNode, { fork, goal, phase, now }: ForkSituation
   const { stage } = node;
   if (stage === 'halted') return 'swapping';
   if (stage === 'armed' && hasExpired(node, now)) return 'expired';
-  if (standsBy(node, stage) && (stage === 'swapped' || (node.stageGoal ?? 'armed') === 'armed')) return 'standby';
+  if (standsBy(node, stage) && stage === 'swapped') return 'swapped_standby';
+  if (standsBy(node, stage) && (node.stageGoal ?? 'armed') === 'armed') return 'armed_standby';
   if (stage === 'swapped') {
     if (node.position.down || node.reading?.answers === false) return 'starting';
     if (phase !== 'after') return phase === 'halted' ? 'swapped' : 'ahead';
