@@ -92,7 +92,7 @@ describe('signing', () => {
       hub-old    unknown      [                                                  ]  -          -
       ! hub-4: Not signing: it missed the last 12 blocks.
       ! hub-3: Signing is unknown: its agent is offline.
-      ! hub-old: Signing is unknown: its agent has not read it yet, is too old to, or needs a signing_expression for its chain.
+      ! hub-old: Signing is unknown: its agent is too old to read it, or its chain needs a signing_expression.
 
       . signed   P proposed   X missed   - not due   (blank) not reported
       "

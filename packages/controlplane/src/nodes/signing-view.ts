@@ -10,7 +10,7 @@ interface SigningRow {
   readonly last_heartbeat_at: Date | null;
 }
 
-const NOT_REPORTED = 'its agent has not read it yet, is too old to, or needs a signing_expression for its chain';
+const NOT_REPORTED = 'its agent is too old to read it, or its chain needs a signing_expression';
 
 /** Null for a node that is no validator. One that is only called a validator is shown, so that nobody assumes it signs. */
 export function signingView(row: SigningRow, now: Date): SigningView | null {
