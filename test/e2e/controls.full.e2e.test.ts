@@ -269,10 +269,11 @@ describe('a breaking migration', () => {
   }
 });
 
-/** Allowed by the table but unreachable through hoodctl. order-control.db.test.ts covers them. */
+/** Allowed by the table but unreachable through hoodctl. request-control.db.test.ts covers them. */
 const ONLY_ON_ROWS = [
   'skip when pending', // a pending rollout has no nodes yet
   'rollback when failed', // a failed rollback leaves no succeeded node
+  'retry when rolled_back', // its nodes are already back
 ];
 
 it('every control was tried in every status: accepted where it is allowed, rejected with 409 elsewhere', () => {
