@@ -80,7 +80,10 @@ export default class FileResults {
   /** @param {import('vitest/node').TestModule} module */
   onTestModuleEnd(module) {
     const isWhole = [...module.children.allTests()].every((test) => test.result().state === 'passed');
-    if (module.state() === 'failed') record(module, false);
+    if (module.state() === 'failed') {
+      record(module, false);
+      printErrors(module);
+    }
     if (module.state() !== 'passed' || !isWhole) return;
     record(module, true);
     this.#passed.push(module);
@@ -95,6 +98,18 @@ export default class FileResults {
     for (const module of this.#passed) {
       if (errors.some(({ VITEST_TEST_PATH: path = module.moduleId }) => path === module.moduleId))
         record(module, false);
+    }
+  }
+}
+
+/**
+ * Vitest prints them only at the end of a run, which may be hours away and is often not reached.
+ * @param {import('vitest/node').TestModule} module
+ */
+function printErrors(module) {
+  for (const part of [module, ...module.children.allSuites(), ...module.children.allTests()]) {
+    for (const { stack, message, diff } of (part.type === 'test' ? part.result().errors : part.errors()) ?? []) {
+      console.error([`${module.relativeModuleId} ${part.fullName ?? ''}`, stack ?? message, diff ?? ''].join('\n'));
     }
   }
 }

@@ -26,7 +26,7 @@ it('a file has passed only if all of it ran without an error, and until it or th
   const { root, path } = newDirectory();
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(root, `${name}.test.js`), text);
   const args = ['run', '--globals', '--root', root, `--reporter=${join(import.meta.dirname, 'file-results.mjs')}`];
-  await runCollected(process.execPath, [join(ROOT, 'node_modules/vitest/vitest.mjs'), ...args], {
+  const { output } = await runCollected(process.execPath, [join(ROOT, 'node_modules/vitest/vitest.mjs'), ...args], {
     env: { ...process.env, TEST_RESULTS_FILE: path, TEST_TREE_HASH: 'tree' },
   });
   const status = (name, tree = 'tree') => statusOf(readResults(path).get(`${name}.test.js`), tree, root);
@@ -38,6 +38,7 @@ it('a file has passed only if all of it ran without an error, and until it or th
     teardown: 'failed',
     unhandled: 'failed',
   });
+  expect(output).toMatch(/bad\.test\.js.*\n.*Error/);
   expect(status('good', 'another tree')).toBe('outdated');
   writeFileSync(join(root, 'good.test.js'), FILES.bad);
   expect(status('good')).toBe('outdated');
