@@ -59,9 +59,20 @@ describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC 
     return rollout;
   }
 
+  /** The hosts are gone when the failure is read. */
+  async function printNodes(): Promise<void> {
+    console.log(`heights: ${await fleet.chain.heights()}`);
+    const journal = 'journalctl --no-pager -o cat -n 25 -u';
+    for (const { host } of fleet.chain.nodes)
+      console.log(`${host.name}:\n${await host.sh(`${journal} forkd; ${journal} hoodcloud-agent`)}`);
+  }
+
   async function cross(plan: string, release: SdkBinary, height: number): Promise<void> {
     await runIntoFork(fleet, plan, release);
-    await fleet.chain.untilHeight(height + 2, 3 * MINUTE);
+    await fleet.chain.untilHeight(height + 2, 3 * MINUTE).catch(async (error) => {
+      await printNodes();
+      throw error;
+    });
     const validator = fleet.ours.at(-1) as FleetNode;
     await until('the validator to sign', () => fleet.chain.hasSignedSince(validator, height + 1), MINUTE);
     console.log(
