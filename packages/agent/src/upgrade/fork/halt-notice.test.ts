@@ -25,7 +25,8 @@ describe('the halt message', () => {
     ['{"level":"info","height":77,"time":0,"message":"halting node per configuration"}', 77, ''],
   ])('is found in %j', (line, height, planName) => {
     const log = ['halt per configuration height 1 time 0', line, 'INF dialing peer height=9'];
-    expect(findHaltMessage(log)).toMatchObject({ height, planName });
+    const refusal = line.startsWith('Error:') && { refusesToStart: true };
+    expect(findHaltMessage(log)).toEqual({ height, planName, ...refusal });
   });
 
   test('is not a consensus failure of another cause, nor a halt time', () => {
