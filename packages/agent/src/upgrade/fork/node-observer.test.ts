@@ -198,6 +198,21 @@ test.each([
 });
 
 test.each([
+  ['V2', 'swap'],
+  ['V3', 'other_plan'],
+])(
+  'a node that has synced to the plan V2 unseen and refuses to start, when armed for %s: %s',
+  async (armed, verdict) => {
+    const poll = watch(armed);
+    host.process = null;
+    host.log.push(NEEDED);
+    expect(await poll()).not.toBe('swap');
+    host.log.push('Error: error during handshake: error on replay: UPGRADE "V2" NEEDED at height: 500: ');
+    expect(await watch(armed)()).toBe(verdict);
+  },
+);
+
+test.each([
   ['that an outsider has made it quote', [`ERR rejected peer moniker="${REFUSED}"`]],
   ['from before its data was restored', [REFUSED, 'INF ABCI Handshake App Info height=35 module=consensus']],
 ])('a node that is down is not swapped by a refusal %s', async (_, log) => {
