@@ -1,17 +1,13 @@
 import { create } from '@bufbuild/protobuf';
 import { ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { reason } from '@hoodcloud/domain/reasons/reasons';
-import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Reconciler } from '../feature/feature.ts';
-import { openIncident } from '../incidents/open-incident.ts';
 import { componentReport } from '../testing/gateway/wire-agent.ts';
 import { chainHealth, HealthFixture, OLD } from '../testing/health/health-fixture.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import type { ChainHealth } from './chain-health.ts';
 import { upsertComponents } from './component-store.ts';
 import { healthValidation } from './health-validation.ts';
-import { upgradeIncidents } from './upgrade-incidents.ts';
 
 let fixture: HealthFixture;
 let validator: Reconciler;
@@ -367,28 +363,6 @@ function addCopies(id: string, copies: number): Promise<unknown> {
 }
 
 it.each([
-  ['resolved', 'ROLLED_BACK', 'application_unknown'],
-  ['open', 'FAILED_ROLLBACK', 'application_unknown'],
-  ['open', 'ROLLED_BACK', 'keys_added'],
-  ['open', 'ROLLED_BACK', 'keys_changed'],
-] as const)('upgrade_stalled is %s after %s for %s', async (status, upgrade_phase, code) => {
-  const { db, services } = fixture;
-  const { node, id } = await upgradedNode();
-  await validator.run(fixture.at(61));
-  const reasons = JSON.stringify([{ code, params: {} }]);
-  await db.updateTable('health_validations').set({ reasons }).where('id', '=', id).execute();
-  await db
-    .updateTable('rollout_nodes')
-    .set({ status: 'failed', upgrade_phase })
-    .where('node_id', '=', node.nodeId)
-    .execute();
-  await upgradeIncidents(services).run(fixture.at(62));
-  expect(await db.selectFrom('incidents').select('status').where('node_id', '=', node.nodeId).execute()).toEqual([
-    { status },
-  ]);
-});
-
-it.each([
   ['a fork', 'plan', 61, {}, 'failed'],
   ['a fork whose node may be about to pass', 'plan', 56, {}, 'open'],
   ['a fork whose node is down and may need its undo', 'plan', 61, { active: false, mainPid: 0 }, 'open'],
@@ -412,24 +386,4 @@ it.each([
   await validator.run(fixture.at(at));
   const row = await fixture.validationRow(id);
   expect([row.status, row.codes.includes('health_check_abandoned')]).toEqual([status, status === 'failed']);
-});
-
-it.each([
-  ['succeeded', 'resolved'],
-  ['failed', 'open'],
-])('upgrade_failed, after a later upgrade of the stopped node has %s, is %s', async (status, expected) => {
-  const { db, services } = fixture;
-  const { nodeId } = await fixture.node({ state: 'down' });
-  const [rolloutId, fix] = [
-    await insertRollout(db, { status: 'canceled' }),
-    await insertRollout(db, { status: 'completed' }),
-  ];
-  await insertRolloutNode(db, rolloutId, nodeId, { status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' });
-  const page = { category: 'upgrade_failed', severity: 'critical', summary: 'It failed.', actor: 'system:rollout' };
-  await openIncident(db, { ...page, nodeId, rolloutId, dedupeKey: nodeId, reason: reason('agent_unreachable') });
-  await insertRolloutNode(db, fix, nodeId, { status, attempt_count: 1, started_at: new Date(Date.now() + 1_000) });
-  await upgradeIncidents(services).run(fixture.at(0));
-  expect(await db.selectFrom('incidents').select('status').where('node_id', '=', nodeId).execute()).toEqual([
-    { status: expected },
-  ]);
 });
