@@ -17,6 +17,8 @@ interface Past {
   readonly process: string | null;
   readonly release: string | null;
   readonly keyFile: string | null;
+  /** A running node does not read a key file that is changed later. */
+  readonly keyFileAtStart: string | null;
   readonly signedHeight: number;
   readonly restartedAt: number;
   /** The chain's height at the first vote since this process began; null before that. */
@@ -30,6 +32,7 @@ const NO_PAST: Past = {
   process: null,
   release: null,
   keyFile: null,
+  keyFileAtStart: null,
   signedHeight: 0,
   restartedAt: Number.NEGATIVE_INFINITY,
   firstVote: null,
@@ -125,6 +128,7 @@ export class Instant {
       process: node.release === null ? past.process : node.process,
       release: node.release ?? past.release,
       keyFile: node.keyFile ?? past.keyFile,
+      keyFileAtStart: hasRestarted ? node.keyFile : (past.keyFileAtStart ?? node.keyFile),
       signedHeight: Math.max(node.signedHeight ?? 0, past.signedHeight),
       restartedAt: !isSameRelease ? NO_PAST.restartedAt : hasRestarted ? at : past.restartedAt,
       firstVote: hasRestarted
@@ -137,7 +141,7 @@ export class Instant {
     };
   }
 
-  #troubleOf(node: NodeTruth, { release, restartedAt }: Past): Trouble['what'] | null {
+  #troubleOf(node: NodeTruth, { release, restartedAt, keyFileAtStart }: Past): Trouble['what'] | null {
     const { at, height, votes } = this.sample;
     if (node.height === null) return 'down';
     if (height - node.height > BEHIND_BLOCKS) return 'behind';
@@ -145,7 +149,8 @@ export class Instant {
     const mayCrash = this.history.crashing?.includes(release ?? '');
     if (mayCrash && at - restartedAt < CRASH_MEMORY_SECONDS) return 'crashing';
     const isMissing = missesMany(votes) && !this.troubles.has('chain');
-    return isMissing && node.keyFile?.startsWith(this.history.validatorKey) ? 'missing blocks' : null;
+    const shouldSign = [node.keyFile, keyFileAtStart].every((file) => file?.startsWith(this.history.validatorKey));
+    return isMissing && shouldSign ? 'missing blocks' : null;
   }
 }
 

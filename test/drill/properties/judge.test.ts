@@ -202,6 +202,18 @@ describe('the properties', () => {
     expect(faultsOf(historyWith(change)).includes('called-healthy')).toBe(isFault);
   });
 
+  it.each([
+    ['still runs with its own', '1', false],
+    ['was restarted and has not loaded it', '2', true],
+  ])("count missed blocks against a node that was given the validator's key and %s", (_, process, isFault) => {
+    const change = (sample) => {
+      sample.votes = 'x'.repeat(20);
+      sample.said.nodes.validator.state = 'degraded';
+      rpc({ process, keyFile: sample.nodes.validator.keyFile })(sample);
+    };
+    expect(faultsOf(historyWith(change, span('rekeyed', 'rpc'))).includes('called-healthy')).toBe(isFault);
+  });
+
   it('do not charge an upgrade with a crash of a node that has run since', () => {
     const change = (sample) => {
       rollout({ unharmed: ['rpc'] })(sample);
