@@ -6,13 +6,16 @@ import { until } from '@hoodcloud/testkit/until';
 import type { FleetNode } from '../cometbft-fleet.ts';
 import { type SdkFleet, startSdkFleet } from './sdk-fleet.ts';
 
-const OTHERS = ['x', 'y', 'z'];
-
-/** The other operators hold three quarters of the stake, and our validator reaches them only through its sentries. */
+/**
+ * The other operators hold three quarters of the stake, and our validator reaches them only through its sentries. Both
+ * ends dial each link, because CometBFT now and then gives up on a peer that is down at its first dial, as at a fork.
+ */
 const LAYOUT = [
-  ...OTHERS.map((name) => ({ name, peers: OTHERS.filter((other) => other !== name) })),
-  { name: 's1', type: 'sentry', peers: ['x', 'y'] },
-  { name: 's2', type: 'sentry', peers: ['y', 'z'] },
+  { name: 'x', peers: ['y', 'z', 's1'] },
+  { name: 'y', peers: ['x', 'z', 's1', 's2'] },
+  { name: 'z', peers: ['x', 'y', 's2', 'rpc'] },
+  { name: 's1', type: 'sentry', peers: ['x', 'y', 'val'] },
+  { name: 's2', type: 'sentry', peers: ['y', 'z', 'val'] },
   { name: 'rpc', type: 'rpc', peers: ['z'] },
   { name: 'val', type: 'validator', peers: ['s1', 's2'] },
 ];
@@ -26,7 +29,7 @@ export function startSentryFleet(prefix: string, parameters: ChainParameters = {
 /** Lets the paused chain run into the fork. The other operators restart their validators when these halt. */
 export async function runIntoFork({ chain }: SdkFleet, plan: string, release: SdkBinary): Promise<void> {
   const { binary, unit, planFile } = FORKD_ON_HOST;
-  const others = chain.nodes.slice(0, OTHERS.length);
+  const others = chain.nodes.filter((_, index) => LAYOUT[index]?.type === undefined);
   const content = await readFile(release.path);
   for (const { host } of others) await host.writeFile(`${binary}.new`, content, 0o755);
   await chain.resume();
