@@ -146,6 +146,8 @@ describe.skipIf(!hostsAvailable())('the tutorial "A hard fork night"', { timeout
     ]);
     await rollout.until('every node to fail', (_, rows) => rows.every(({ error_message }) => error_message !== null));
     expect(await reader.types('rollout logs')).toContain('this release has a broken migration');
+    const nodeLog = () => reader.types('node logs', { more: ['night-val', '--lines', '200'] });
+    await until("the node's log to show why", async () => /broken migration|UPGRADE .*NEEDED/.test(await nodeLog()));
     await reader.types('rollout cancel');
     const names = { 'v21.0.1': 'v5.0.2' };
     await reader.types('hoodctl upgrade cosmoshub-4 v21.0.1 --fork-plan v21', {
