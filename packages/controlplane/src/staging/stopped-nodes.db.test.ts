@@ -12,7 +12,7 @@ beforeAll(async () => {
   api = await ApiFixture.create();
 });
 beforeEach(() =>
-  sql(`delete from policies; delete from incidents; delete from upcoming_upgrades;
+  sql(`delete from policies; delete from incidents; delete from upcoming_upgrades; delete from health_validations;
     update rollout_nodes set stage_command_id = null; delete from agent_commands; delete from rollouts`),
 );
 afterAll(() => api.dispose());
@@ -172,6 +172,38 @@ describe('a node that is down through a fork', () => {
     await chain.moveTo(FORK_HEIGHT + 20);
     expect(await rowOfB(await chain.start('v2.0.1', 'c'))).toMatchObject({ status: 'pending' });
     expect(await rowOfB(fork)).toMatchObject({ stage_state: 'unstaged' });
+  });
+});
+
+describe('a validator that goes down in its check after a fork', () => {
+  it.each([
+    ['is a standby if it was stopped and its key signs elsewhere', 'K', false, false],
+    ['is a problem if nothing signs in its place', 'other', false, true],
+    ['is a problem if it has crashed', 'K', true, true],
+  ])('%s', async (_, key, crashed, isProblem) => {
+    const { chain, b, cross } = await pair({ key: 'other', crashed });
+    await chain.govern('b');
+    const [fork = ''] = await chain.rolloutIds();
+    expect(await chain.incidents(300_000)).toHaveLength(1);
+    await sql(
+      `with checked as (
+         update rollout_nodes set status = 'validating', stage_state = 'activated', attempt_count = 1, requested_attempt = 1
+          where node_id = $1 returning *)
+       insert into health_validations (node_id, rollout_id, rollout_node_id, attempt_id, binary_name, expected_checksum,
+              health_wait_ms, workflow_id, since)
+       select node_id, rollout_id, id, id, 'cometbft', $2, 60000, id, now() from checked`,
+      b,
+      checksumOf('b'),
+    );
+    await sql(
+      `update nodes set state = 'maintenance', maintenance_owner = $2, signing = $3 where id = $1`,
+      b,
+      fork,
+      signed(key, 'not_signing').signing,
+    );
+    await cross(fork);
+    expect.soft((await detail(fork)).fork?.verdict.code).toBe(isProblem ? 'own_nodes_broken' : 'continued');
+    expect(await chain.incidents(300_000)).toHaveLength(Number(isProblem));
   });
 });
 

@@ -10,7 +10,7 @@ import type { RolloutSnapshot } from '@hoodcloud/domain/rollout/snapshot/rollout
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { storedReason } from '../../http/views.ts';
-import { DOWN_AS } from '../../nodes/down-as.ts';
+import { IS_STANDBY } from '../../nodes/down-as.ts';
 import { HEARTBEAT_MS, isOnline, silenceCountsFrom } from '../../nodes/liveness.ts';
 import { loadUnwell } from '../../nodes/node-conditions.ts';
 import { PEERS_OF_PART } from '../../nodes/node-readings.ts';
@@ -192,7 +192,7 @@ async function loadNodesOfClient(
     isBusy: row.maintenance_owner !== null && row.maintenance_owner !== rollout.id,
     armedWith: armedWith.get(row.id) ?? null,
     votingPower: row.power === null ? null : BigInt(row.power),
-    isStandby: row.down_as === 'standby',
+    isStandby: row.is_standby,
     isSyncing: isSyncing(unwell.get(row.id)?.conditions),
     isCrashing: unwell.get(row.id)?.conditions.Running.reason?.code === 'crash_looping',
     isUnreadable: unwell.get(row.id)?.conditions.Running.reason?.code === 'runtime_unreadable',
@@ -260,7 +260,7 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error', 'rn.stage_error_permanent'])
       .select(sql<number | null>`date_part('epoch', rn.stage_changed_at) * 1000`.as('stage_changed_ms'))
       .select(sql<boolean | null>`c.installed_checksum <> rn.previous_installed_checksum`.as('has_new_files'))
-      .select(DOWN_AS.as('down_as'))
+      .select(IS_STANDBY.as('is_standby'))
       .select(sql<string | null>`n.signing ->> 'status'`.as('signing_status'))
       .select(sql<string | null>`n.voting_power::text`.as('power'))
       .select(sql<string | null>`coalesce(s.binary_version, c.reported_version)`.as('version'))
