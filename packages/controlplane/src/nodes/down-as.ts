@@ -42,7 +42,10 @@ const HAS_SUCCESSOR = sql`(n.last_heartbeat_at < now() - make_interval(secs => $
 export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
   and ((${DOWN_AS}) = 'standby' or ${IS_STOPPED} and ${IS_COVERED} or ${HAS_SUCCESSOR})) is true)`;
 
-/** The node `n` is down while another signs in its place. In its health check, its state is `maintenance` and hides that. */
+/**
+ * The node `n` is down while another signs in its place, also in its health check, where its state is `maintenance`.
+ * `DOWN_AS` leaves that case out, so that a budget counts the node until its check has ended.
+ */
 export const IS_STANDBY = sql<boolean>`(((${DOWN_AS}) = 'standby'
   or ${IS_STOPPED_IN_CHECK} and n.signing ->> 'signedAs' is not null and ${IS_COVERED}) is true)`;
 

@@ -196,7 +196,8 @@ export const WAITING_REASONS = {
   upgrade_regressed: {
     from: 'gate',
     next: "Read the node's log. If the release is the cause, roll back (hoodctl rollout rollback). If not, resume a paused rollout, or resolve the incident of one that has ended.",
-    withoutRollback: "Read the node's log. If the release is the cause, cancel a paused rollout and roll out a fix.",
+    withoutRollback:
+      "Read the node's log. If the release is the cause, cancel a paused rollout and roll out a fix. If not, resume a paused rollout, or resolve the incident of one that has ended.",
   },
   // limits
   failure_threshold_exceeded: { from: 'limit', ...INVESTIGATE },
