@@ -7,7 +7,7 @@ import type { UpcomingUpgradeView } from '@hoodcloud/contracts/http/upcoming';
 import { ensureSdkReleases, type SdkBinary } from '@hoodcloud/testkit/chains/sdk-chain-binaries';
 import { binaryInfo, softwareUpgrade } from '@hoodcloud/testkit/chains/sdk-proposals';
 import { hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
-import { until } from '@hoodcloud/testkit/until';
+import { until, untilOrExplain } from '@hoodcloud/testkit/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Tutorial } from '../documents/tutorial.ts';
 import type { FleetNode } from './cometbft-fleet.ts';
@@ -60,19 +60,19 @@ describe.skipIf(!hostsAvailable())('a validator behind two sentries, and an RPC 
   }
 
   /** The hosts are gone when the failure is read. */
-  async function printNodes(): Promise<void> {
-    console.log(`heights: ${await fleet.chain.heights()}`);
+  async function heightsAndLogs() {
     const journal = 'journalctl --no-pager -o cat -n 25 -u';
-    for (const { host } of fleet.chain.nodes)
-      console.log(`${host.name}:\n${await host.sh(`${journal} forkd; ${journal} hoodcloud-agent`)}`);
+    const logs = fleet.chain.nodes.map(async ({ host }) => [
+      host.name,
+      (await host.sh(`${journal} forkd; ${journal} hoodcloud-agent`)).split('\n'),
+    ]);
+    return { heights: await fleet.chain.heights(), ...Object.fromEntries(await Promise.all(logs)) };
   }
 
   async function cross(plan: string, release: SdkBinary, height: number): Promise<void> {
     await runIntoFork(fleet, plan, release);
-    await fleet.chain.untilHeight(height + 2, 3 * MINUTE).catch(async (error) => {
-      await printNodes();
-      throw error;
-    });
+    const haveCrossed = async () => Math.min(...(await fleet.chain.heights())) >= height + 2;
+    await untilOrExplain('every node to cross', haveCrossed, heightsAndLogs, 3 * MINUTE);
     const validator = fleet.ours.at(-1) as FleetNode;
     await until('the validator to sign', () => fleet.chain.hasSignedSince(validator, height + 1), MINUTE);
     console.log(

@@ -41,9 +41,10 @@ export async function untilOrExplain<T>(
   what: string,
   probe: () => Promise<T | null | undefined | false>,
   explain: () => Promise<unknown>,
+  withinMs = WITHIN_MS,
 ): Promise<T> {
   try {
-    return await until(what, probe);
+    return await until(what, probe, withinMs);
   } catch (error) {
     const evidence = await explain().catch(String);
     throw new Error(`${String(error)}\n${JSON.stringify(evidence, null, 2)}`, { cause: error });

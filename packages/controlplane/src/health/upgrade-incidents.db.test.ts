@@ -1,6 +1,6 @@
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { openIncident } from '../incidents/open-incident.ts';
 import { chainHealth, HealthFixture } from '../testing/health/health-fixture.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
@@ -11,6 +11,7 @@ let fixture: HealthFixture;
 beforeAll(async () => {
   fixture = await HealthFixture.create();
 });
+beforeEach(() => fixture.db.deleteFrom('health_validations').execute());
 afterAll(() => fixture.dispose());
 
 it.each([
