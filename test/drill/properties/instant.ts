@@ -52,6 +52,8 @@ export class Instant {
   readonly hasHadTwoSigners: boolean;
   readonly #pasts = new Map<string, Past>();
   readonly #grewAt: number;
+  /** The highest block that any of our nodes has had, and when the first of them got it. */
+  readonly #ourHead: { readonly height: number; readonly at: number };
 
   constructor(history: History, sample: Sample, previous?: Instant) {
     this.history = history;
@@ -60,6 +62,8 @@ export class Instant {
     this.signers = Object.keys(sample.nodes).filter((name) => sample.nodes[name]?.loadedKey === history.validatorKey);
     this.hasHadTwoSigners = this.signers.length > 1 || previous?.hasHadTwoSigners === true;
     this.#grewAt = previous?.sample.height === sample.height ? previous.#grewAt : sample.at;
+    const height = Math.max(...Object.values(sample.nodes).map((node) => node.height ?? 0));
+    this.#ourHead = previous && previous.#ourHead.height >= height ? previous.#ourHead : { height, at: sample.at };
     if (sample.at - this.#grewAt > HALT_SECONDS) this.troubles.set('chain', { what: 'halted', since: this.#grewAt });
     for (const [name, node] of Object.entries(sample.nodes)) {
       const past = this.#remember(name, node);
@@ -111,6 +115,13 @@ export class Instant {
     const [what, { firstVote }, { height, votes }] = [this.troubles.get(name)?.what, this.past(name), this.sample];
     if (what !== 'missing blocks' || firstVote === null) return what;
     return missesMany(votes.slice(firstVote - height - 1)) ? what : undefined;
+  }
+
+  /** All of our nodes have just stopped getting blocks, which from inside looks like a pause of the chain. */
+  get looksLikePause(): boolean {
+    const [{ height, at }, { sample }] = [this.#ourHead, this];
+    const waitsThere = Object.values(sample.nodes).some((node) => node.height === height);
+    return waitsThere && height < sample.height && at < sample.at && sample.at - at <= HALT_SECONDS;
   }
 
   /** From here on, the old release cannot run. */

@@ -283,6 +283,19 @@ describe('the properties', () => {
     expect(faultsOf(historyWith(change, upgrade)).includes('false-success')).toBe(isFault);
   });
 
+  it.each([
+    [['validator', 'rpc'], 92, []],
+    [['validator', 'rpc'], 104, ['called-healthy', 'called-signing']],
+    [['validator'], 92, ['called-healthy', 'called-signing']],
+  ])('allow for a normal pause only if no node sees a block (%s stand still until %i s)', (names, seconds, faults) => {
+    const change = (sample) => {
+      chain({ votes: 'x'.repeat(20) })(sample);
+      for (const name of names) sample.nodes[name].height = 109;
+    };
+    const found = faultsOf(historyWith(change, {}, seconds)).filter((fault) => fault.startsWith('called-'));
+    expect([...new Set(found)]).toEqual(faults);
+  });
+
   it('want a page also for two signers that were brief', () => {
     const brief = (sample) => sample.at < 30 && rpc({ loadedKey: 'AA' })(sample);
     expect(faultsOf(historyWith(brief, span('second-signer')))).toContain('no-page-for-two-signers');

@@ -1,11 +1,25 @@
 import type { Goal, NodeTruth } from '../history/history.ts';
 import type { Instant } from './instant.ts';
-import { type Finding, forEachNode, NOTICE_SECONDS, PAGE_SECONDS, type Property, whileHeard } from './rule.ts';
+import {
+  type Finding,
+  forEachNode,
+  NOTICE_SECONDS,
+  PAGE_SECONDS,
+  type Property,
+  type Rule,
+  whileHeard,
+} from './rule.ts';
 
 const aboutNodes = (wrong: Parameters<typeof forEachNode>[1]) => whileHeard(forEachNode(NOTICE_SECONDS, wrong));
 
+/** The chain's profile allows a pause of a minute, so the time to notice a longer one cannot start with it. */
+function aboutProgress(wrong: Parameters<typeof forEachNode>[1]): Rule {
+  const { seconds, find } = aboutNodes(wrong);
+  return { seconds, find: (now) => (now.looksLikePause ? null : find(now)) };
+}
+
 export const trueWords: Property = {
-  'called-healthy': aboutNodes((now, name) => {
+  'called-healthy': aboutProgress((now, name) => {
     const what = now.presentTrouble(name);
     return what && now.sample.said?.nodes[name]?.state === 'healthy' && `is ${what}, and is shown as healthy`;
   }),
@@ -18,7 +32,7 @@ export const trueWords: Property = {
       now.qualityOf(now.past(name).release) !== 'bad';
     return isWell && ['down', 'critical', 'degraded', 'failed'].includes(state) && `works, and is shown as ${state}`;
   }),
-  'called-signing': aboutNodes(({ sample, troubles }, name) => {
+  'called-signing': aboutProgress(({ sample, troubles }, name) => {
     const isSilent = sample.votes.endsWith('xxx') && !troubles.has('chain');
     return (
       isSilent && sample.said?.nodes[name]?.signing === 'signing' && 'is shown as signing, and no block has its vote'
