@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { listNodeUpgrades } from '../nodes/node-upgrades.ts';
 import { listRolloutNodes } from '../rollouts/read/rollout-node-read-model.ts';
 import { loadHealthHolds } from '../rollouts/snapshot/load-health-holds.ts';
-import { chainHealth, HealthFixture, NEW } from '../testing/health/health-fixture.ts';
+import { chainHealth, HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
 import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { missedTurns } from './missed-turns.ts';
@@ -173,6 +173,22 @@ it('a rollback that has passed its check has its count at once', async () => {
   await missedTurns(fixture.services).run(new Date());
   const { items } = await listNodeUpgrades(fixture.db, node.nodeId, { limit: 1 });
   expect(items[0].missed).toEqual({ count: 1, unit: 'block', at_least: false });
+});
+
+it('the count of a fork includes a swap that the agent made before the attempt was started', async () => {
+  const node = await aNode();
+  const { rollout_id, rollout_node_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
+  const fork = { activation: 'height', stage: true, start_at_height: 4, strategy: 'all_at_once' };
+  await fixture.db.updateTable('rollouts').set(fork).where('id', '=', rollout_id).execute();
+  const row = fixture.db.updateTable('rollout_nodes').where('id', '=', rollout_node_id);
+  await node.report({ ...signs('SSS'), runningChecksum: OLD, installedChecksum: OLD });
+  await node.report(signs('SSSMMMSS'));
+  await row.set({ started_at: NOW, previous_installed_checksum: OLD }).execute();
+  await node.report(signs('SSSMMMSSSS'));
+  await row.set({ status: 'succeeded', ended_at: NOW }).execute();
+  await missedTurns(fixture.services).run(new Date());
+  const { items } = await listNodeUpgrades(fixture.db, node.nodeId, { limit: 1 });
+  expect(items[0].missed).toEqual({ count: 3, unit: 'block', at_least: false });
 });
 
 it('a validator that was left stopped is not said to have missed nothing', async () => {

@@ -49,13 +49,19 @@ function missedOf({ attempt, isChecked, before, since }: EndedAttempt): StoredMi
   };
 }
 
+/** At a fork, the agent swaps by itself, so the heartbeat `h` from before the attempt may be from the new release. */
+const IS_AFTER_EARLY_SWAP = sql`(o.activation <> 'rollout' and rn.attempt_direction = 'upgrade' and exists (
+  select from jsonb_array_elements(h.components) as part
+   where part ->> 'binary_name' = o.binary_name
+     and part ->> 'running_checksum' not in ('', rn.previous_installed_checksum)))`;
+
 async function uncounted(db: Db, now: Date): Promise<EndedAttempt[]> {
   const { rows } = await sql<EndedAttempt>`
     select rn.id, rn.attempt_count as attempt,
            (rn.status = 'succeeded' or rn.status = 'rolled_back' and rn.attempt_direction = 'rollback')
              and not o.skip_validation and not rn.left_stopped as "isChecked",
            (select h.judged -> 'signing' from node_heartbeats h
-             where h.node_id = rn.node_id and h.received_at <= rn.started_at
+             where h.node_id = rn.node_id and h.received_at <= rn.started_at and not ${IS_AFTER_EARLY_SWAP}
              order by h.received_at desc limit 1) as before,
            (select jsonb_agg(jsonb_build_object('signing', h.judged -> 'signing', 'isAfter', h.received_at > rn.ended_at)
                              order by h.received_at)

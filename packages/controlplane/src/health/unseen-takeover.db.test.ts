@@ -69,7 +69,7 @@ it.each(Object.keys(ENDS).flatMap((end) => [true, false].map((isFork) => [end, i
   },
 );
 
-it('such a standby passes once it has signed', async () => {
+it('such a standby passes once it has signed, with no count of what it missed before it was seen', async () => {
   const { old, check, row } = await unseenSwap();
   await old.report(CRASHED);
   await check();
@@ -77,6 +77,7 @@ it('such a standby passes once it has signed', async () => {
   for (const height of [6, 7, 8, 9, 10])
     await check({ ...signs('S'.repeat(height), { localKeys: { ids: ['AA'] } }), metrics: metricsOf({ height }) });
   expect(await row()).toMatchObject({ status: 'passed' });
+  expect(JSON.stringify((await row()).reasons)).toContain('It signs again."');
 });
 
 it('the same holds for a validator that was jailed before the failover', async () => {

@@ -96,6 +96,8 @@ export interface SigningBaseline extends Pick<Signing, 'unit' | 'lastTurn' | 'ke
   readonly wasSteady: boolean;
   /** From 0 to 1. Baselines that earlier releases stored lack it. */
   readonly missedShare?: number;
+  /** It was taken after the swap, so what the swap has cost is unknown. */
+  readonly isLate?: boolean;
 }
 
 /** A running validator of the chain that the rollout has not changed. */

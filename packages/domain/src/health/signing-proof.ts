@@ -56,7 +56,7 @@ export function signingProof(answered: readonly HealthReading[], { baseline }: H
     return pending(now.cause ?? `the chain is at ${unit} ${now.currentTurn}`);
   }
   const cost = countMissed(before, reports, now.lastTurn);
-  const isTelling = unit !== 'check' && (cost.count > 0 || !cost.atLeast);
+  const isTelling = unit !== 'check' && !before.isLate && (cost.count > 0 || !cost.atLeast);
   return { kind: 'signed', note: isTelling ? `It signs again, and missed ${missedText(cost)}.` : 'It signs again.' };
 }
 

@@ -38,7 +38,11 @@ export function gainedKey(verdict: HealthVerdict, input: HealthInput): GainedKey
   if (!identity || !first?.signing) return null;
   // What the key has missed until now does not excuse the node.
   const signing = signingBaseline([{ ...first.signing, turns: '' }]);
-  return { identity, seenAt: first.receivedAt, baseline: { ...baseline, signing } };
+  return {
+    identity,
+    seenAt: first.receivedAt,
+    baseline: { ...baseline, signing: signing && { ...signing, isLate: true } },
+  };
 }
 
 /**
