@@ -5,7 +5,7 @@ import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
-import { IS_AT_HALT_HEIGHT } from '../nodes/down-as.ts';
+import { HAS_HALTED, IS_AT_HALT_HEIGHT } from '../nodes/at-halt.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
 import { HAS_UPGRADE_PAGE } from './suspects.ts';
 
@@ -30,6 +30,7 @@ interface Suspect {
   readonly restartTimes: readonly Date[];
   readonly crashed: boolean;
   readonly inMaintenance: boolean;
+  readonly hasHalted: boolean;
   /** It is a validator, has exited for a fork, or has a critical incident already. */
   readonly isPagedOtherwise: boolean;
 }
@@ -62,7 +63,7 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
     select c.node_id as "nodeId", n.name as node, c.binary_name as binary, c.other_instances as "otherInstances",
            s.rolled_out_checksum as "rolledOut", c.running_checksum as running, c.installed_checksum as installed,
            s.updated_at as "versionSetAt", c.restart_times as "restartTimes", c.crashed,
-           n.state = 'maintenance' as "inMaintenance",
+           n.state = 'maintenance' as "inMaintenance", ${HAS_HALTED} as "hasHalted",
            ${SIGNS} or ${IS_AT_HALT_HEIGHT} or ${HAS_UPGRADE_PAGE} as "isPagedOtherwise",
            n.state = 'maintenance' or coalesce(c.updated_at < s.updated_at, false) or exists (
              select from rollouts o join rollout_nodes rn on rn.rollout_id = o.id and rn.node_id = n.id
@@ -70,6 +71,7 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
                 and rn.status = 'pending' and rn.stage_state in ('armed', 'activated')) as changing
       from node_components c
       join nodes n on n.id = c.node_id
+      left join chain_heights h on h.chain_profile_id = n.chain_profile_id
       left join node_config_state s on s.node_id = c.node_id and s.binary_name = c.binary_name
      where n.state not in ('terminating', 'terminated', 'failed')
        and (c.other_instances <> '{}' or c.running_checksum <> c.installed_checksum
@@ -80,17 +82,19 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
 
 /** A runtime gives up on a node that crashes quickly, so one that stays down after a crash counts too. */
 function crashFinding(suspect: Suspect, now: number): Finding[] {
-  const { nodeId, node, binary, restartTimes, crashed, inMaintenance, isPagedOtherwise } = suspect;
+  const { nodeId, node, binary, restartTimes, crashed, inMaintenance, hasHalted } = suspect;
   const isLooping = isCrashLooping(restartTimes.map(Number), now);
   if (!isLooping && !crashed) return [];
   const what = isLooping ? 'keeps crashing and restarting' : 'has crashed and was not restarted';
+  // An armed node may halt before its height is read, and its fork pages if the swap does not follow.
+  const isPagedOtherwise = suspect.isPagedOtherwise || (hasHalted && suspect.changing);
   return [
     {
       category: 'crash_loop',
       severity: isPagedOtherwise ? 'warning' : 'critical',
       nodeId,
       dedupeKey: `crash_loop:${nodeId}:${binary}`,
-      summary: `${binary} on ${node} ${what}. Read its log.`,
+      summary: `${binary} on ${node} ${what}${hasHalted ? ', at the height of a fork' : ''}. Read its log.`,
       reason: reason(isLooping ? 'crash_looping' : 'component_not_running', { node }),
       lastsMs: isLooping ? LOOP_LASTS_MS : CRASHED_LASTS_MS,
       isExcused: inMaintenance,

@@ -1,4 +1,3 @@
-import { UNREPORTED_BLOCKS } from '@hoodcloud/domain/fork/fork-position';
 import { excusedUntil } from '@hoodcloud/domain/health/other-causes';
 import { type WatchVerdict, watchUpgrade } from '@hoodcloud/domain/health/upgrade-watch';
 import { VALIDATOR } from '@hoodcloud/domain/node/node-types';
@@ -10,7 +9,7 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { endCatchUps } from '../health-checks/check-results.ts';
 import { endWatches, HAS_LATER_ATTEMPT, noteWatch } from '../health-checks/watches.ts';
 import { openIncident } from '../incidents/open-incident.ts';
-import { IS_AT_HALT_HEIGHT } from '../nodes/down-as.ts';
+import { HAS_HALTED_UNSEEN, IS_AT_HALT_HEIGHT } from '../nodes/at-halt.ts';
 import { mayBeUnwell } from '../nodes/node-conditions.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
@@ -98,14 +97,6 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
     },
   };
 }
-
-/**
- * The component `c` names a halt beyond the last known height of its node `n`. A plan file may have been written ahead,
- * so the node must be close to it, or its chain must be there or have had the time at twice its usual speed.
- */
-const HAS_HALTED_UNSEEN = sql`c.halt_height > n.height + 1 and (
-  c.halt_height <= greatest(n.height + ${UNREPORTED_BLOCKS}, h.best_height + 1)
-  or (c.halt_height - n.height) * coalesce(h.block_interval_ms, 2000) / 2 <= extract(epoch from now() - n.height_grew_at) * 1000)`;
 
 /**
  * The watched checks whose heartbeats are worth reading. A node that exits at the next fork's height has not crashed,

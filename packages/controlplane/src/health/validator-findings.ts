@@ -171,6 +171,7 @@ function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): 
     return {
       ...criticalFinding('validator_not_signing', id, conditions.Signing.reason, advice, id),
       ...timingOf(validator, around),
+      isLocal: missingKey(signing) !== undefined || conditions.Running.status === 'false',
     };
   }
   const host = hostOf(validator).id;
@@ -181,6 +182,7 @@ function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): 
     ...criticalFinding('validator_not_signing', id, why, beside + adviceOf(validator, false, rivals), id),
     details: chainsOf(around.offlineHosts.get(host)),
     lastsMs: OFFLINE_MS,
+    isLocal: true,
     isExcused: around.isRecovering,
     // A warning of a second signer must not get lost in the page of another node.
     cause: {

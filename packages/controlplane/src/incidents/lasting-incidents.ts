@@ -1,9 +1,9 @@
-import { SENTRY } from '@hoodcloud/domain/node/node-types';
 import { type Selectable, sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { IncidentsTable } from '../db/generated/tables.ts';
 import { resolveIncident } from './incident-service.ts';
 import { type NewIncident, openIncident, restateIncident } from './open-incident.ts';
+import { rolloutBefore } from './rollout-before.ts';
 
 export type StoredIncident = Omit<Selectable<IncidentsTable>, 'details'> & Required<Pick<NewIncident, 'details'>>;
 
@@ -15,6 +15,8 @@ export interface Finding extends Omit<NewIncident, 'actor'> {
   readonly isExcused?: boolean;
   /** Findings with the same cause get one incident between them: that of the first which is due. One that `saysMore` always gets its own. */
   readonly cause?: { readonly key: string; readonly since: Date; readonly saysMore?: boolean };
+  /** No change of another node can have caused it. */
+  readonly isLocal?: boolean;
   /** Whether the person who last resolved its incident has accepted it. Omitted: it cannot be accepted. */
   readonly isAccepted?: (resolved: StoredIncident) => boolean | Promise<boolean>;
 }
@@ -150,28 +152,4 @@ function textOf(
     summary: preceded_by ? `${summary} ${preceded_by}` : summary,
     details: { ...details, cause, preceded_by, chain_profile_ids },
   };
-}
-
-const SPREADING: readonly Finding['category'][] = ['validator_not_signing', 'validator_jailed', 'node_unhealthy'];
-
-/** A sentence about the last change within an hour before the trouble: of the node itself or a sentry, or else of its chain. */
-async function rolloutBefore(
-  db: Db,
-  { nodeId = null, chain, lastsMs = 0, category, cause }: Finding,
-): Promise<string | undefined> {
-  // No change of another node silences a host or touches its files and processes.
-  const isLocal = nodeId !== null && (cause !== undefined || !SPREADING.includes(category));
-  const { rows } = await sql<{ id: string; version: string; node: string }>`
-    select o.id, o.target_version as version, n.name as node
-      from rollouts o join rollout_nodes rn on rn.rollout_id = o.id join nodes n on n.id = rn.node_id
-     where o.chain_profile_id = coalesce(${chain ?? null}, (select chain_profile_id from nodes where id = ${nodeId}))
-       and coalesce(o.ended_at, now()) > now() - interval '1 hour'
-       and (o.started_at > now() - make_interval(secs => ${lastsMs / 1000})) is not true
-       and (n.id = ${nodeId} or ${!isLocal})
-       and (rn.attempt_count > 0 or rn.stage_state = 'activated')
-       and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
-     order by (n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true desc, rn.ended_at desc limit 1`.execute(
-    db,
-  );
-  return rows[0] && `Shortly before, rollout ${rows[0].id} (${rows[0].version}) worked on ${rows[0].node}.`;
 }

@@ -49,9 +49,6 @@ export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
 export const IS_STANDBY = sql<boolean>`(((${DOWN_AS}) = 'standby'
   or ${IS_STOPPED_IN_CHECK} and n.signing ->> 'signedAs' is not null and ${IS_COVERED}) is true)`;
 
-/** The component `c` of the node `n` has reached its halt height, where it ends by itself. */
-export const IS_AT_HALT_HEIGHT = sql<boolean>`coalesce(abs(c.halt_height - n.height) <= 1, false)`;
-
 /** The node `n` is being restarted so that it loads a halt height, or drops one. */
 export const IS_IN_HALT_RESTART = sql<boolean>`(n.id in (
   select rn.node_id from halt_restarts hr join rollout_nodes rn on rn.id = hr.rollout_node_id
