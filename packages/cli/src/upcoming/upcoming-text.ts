@@ -142,7 +142,7 @@ function readinessOf({ state, readiness, version }: UpcomingUpgradeView): string
 function armCommand({ chain_profile_id: chain, plan, height }: UpcomingUpgradeView): string {
   const name = /^\w[\w .+-]{0,99}$/.test(plan ?? '') ? `"${plan}"` : 'NAME';
   const fork = plan !== null ? ` --fork-plan ${name}` : height !== null ? ` --halt-height ${height}` : '';
-  return `hoodctl upgrade ${chain} VERSION${fork} --file PATH   (or --github or --url instead of --file)`;
+  return `hoodctl upgrade ${chain} VERSION${fork} --file PATH   (or --github or --url instead of --file, and --image for containers)`;
 }
 
 function heightOf({ height, current_height: current }: UpcomingUpgradeView): string | undefined {
