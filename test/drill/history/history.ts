@@ -90,6 +90,8 @@ export interface RolloutSaid {
   readonly readyForFork: readonly string[];
   /** The nodes that were left stopped, and are shown with a downtime of zero or with no missed block. */
   readonly unharmed?: readonly string[];
+  /** The nodes whose swap is said to have cost no block. */
+  readonly missedNothing?: readonly string[];
 }
 
 export interface Notification {

@@ -58,7 +58,13 @@ async function newestRollout(api: Api): Promise<RolloutSaid | null> {
       .filter(({ left_stopped }) => left_stopped)
       .filter(({ downtime_ms, missed }) => downtime_ms === 0 || (missed?.count === 0 && !missed.at_least))
       .map(({ node_name }) => node_name),
+    missedNothing: rows.filter(hasMissedNothing).map(({ node_name }) => node_name),
   };
+}
+
+function hasMissedNothing(row: RolloutNodeView): boolean {
+  const isZero = (row.missed?.count === 0 && !row.missed.at_least) || JSON.stringify(row).includes('missed 0 blocks');
+  return row.status === 'succeeded' && isZero;
 }
 
 function countIncidents(metrics: string): number | null {

@@ -62,6 +62,14 @@ const pagedBriefly = (sample) => {
   said({ incidents: [{ ...INCIDENT, category: 'duplicate_key' }] })(sample);
 };
 
+/** The validator gets v1.0.2 in blocks 110 to 113, which have these votes. */
+const costlySwap = (votes) => (sample) => {
+  const since = sample.height - 109;
+  chain({ votes: `${'.'.repeat(20)}${votes.padEnd(since, '.').slice(0, since)}`.slice(-20) })(sample);
+  sample.nodes.validator.release = 'v1.0.2';
+  rollout({ version: 'v1.0.2', missedNothing: since > 10 ? ['validator'] : [] })(sample);
+};
+
 /** The fault, what plants it in the samples and in the history, and what makes the same samples right. */
 const PLANTED = [
   ['two-signers', rpc({ loadedKey: 'AA' }), {}, span('second-signer')],
@@ -107,6 +115,7 @@ const PLANTED = [
   ],
   ['failed-a-good-release', rollout({ nodes: { rpc: 'failed' } }), {}, span('interrupted', 'rpc', 30)],
   ['called-unharmed', (sample) => [rpc(DOWN), rollout({ unharmed: ['rpc'] })].map((change) => change(sample))],
+  ['missed-blocks-hidden', costlySwap('xxxx'), {}, span('blind')],
   ['called-halted', undefined, command({ exitCode: 3, output: 'Paused. The chain has been halted at height 7.' })],
   ['paged-as-halted', said({ incidents: [{ ...INCIDENT, category: 'chain_halted' }] })],
   ['wrong-metrics', said({ incidentsInMetrics: 1 })],
@@ -294,6 +303,23 @@ describe('the properties', () => {
     };
     const found = faultsOf(historyWith(change, {}, seconds)).filter((fault) => fault.startsWith('called-'));
     expect([...new Set(found)]).toEqual(faults);
+  });
+
+  it('believe that a swap has cost no block if at most one is missing', () => {
+    expect(faultsOf(historyWith(costlySwap('x...')))).not.toContain('missed-blocks-hidden');
+  });
+
+  it.each([
+    ['v1.0.1', FORK, true],
+    ['v1.0.1', {}, false],
+    ['v2.0.0', FORK, false],
+  ])('let no incident at the halt for a fork name the release before it (%s, %j)', (version, more, isFault) => {
+    const summary = `It keeps crashing. Shortly before, rollout r (${version}) worked on rpc.`;
+    const change = (sample) => {
+      rpc(DOWN)(sample);
+      said({ incidents: [{ ...INCIDENT, category: 'crash_loop', summary }] })(sample);
+    };
+    expect(faultsOf(historyWith(change, more)).includes('page-blames-a-good-release')).toBe(isFault);
   });
 
   it('want a page also for two signers that were brief', () => {

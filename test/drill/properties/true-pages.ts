@@ -177,7 +177,8 @@ function lastKnownSigner(now: Instant): string | undefined {
 }
 
 function blamesGoodRelease(now: Instant, { id, category, node, summary }: Incident): boolean {
-  if (category !== 'upgrade_regressed' || node === null) return false;
+  if (node === null) return false;
+  if (category !== 'upgrade_regressed') return hintsAtReleaseBeforeFork(now, node, summary);
   // The product can see this cause.
   const hasLostSentries =
     Object.keys(now.sample.nodes).filter((name) => name.startsWith('sentry') && now.is('stopped', name)).length > 1;
@@ -188,6 +189,13 @@ function blamesGoodRelease(now: Instant, { id, category, node, summary }: Incide
   const { fork, samples } = now.history;
   const opened = samples.find(({ said }) => said?.incidents.some((one) => one.id === id));
   return fork !== undefined && blamed.startsWith('v1.') && (opened?.height ?? 0) >= fork.height;
+}
+
+function hintsAtReleaseBeforeFork(now: Instant, node: string, summary: string): boolean {
+  const named = /Shortly before, rollout \S+ \((v1\.\S+)\)/.exec(summary)?.[1] ?? null;
+  const isNew = now.previous?.sample.said?.incidents.every((one) => one.summary !== summary);
+  const hasHalted = now.hasForked && now.past(node).release === named && /crash/.test(summary);
+  return isNew === true && hasHalted && now.qualityOf(named) === 'good';
 }
 
 function findings(now: Instant, text: string): Finding[] {

@@ -96,6 +96,14 @@ export const trueWords: Property = {
       now.sample.said?.rollout?.unharmed?.includes(name) &&
       'is down, and is shown as having lost nothing',
   ),
+  'missed-blocks-hidden': whileHeard(
+    forEachNode(0, (now, name) => {
+      const { rollout } = now.sample.said ?? {};
+      const missed = rollout?.missedNothing?.includes(name) ? missedInSwap(now, name, rollout.version) : 0;
+      // One block may be from just before the stop.
+      return missed > 1 && `has missed ${missed} blocks in its swap, and is shown as having missed none`;
+    }),
+  ),
   'called-halted': {
     seconds: 0,
     find: (now) =>
@@ -171,6 +179,15 @@ function badlyOffAs(status: string): Parameters<typeof forEachNode>[1] {
       `is ${what} on ${release}, and counts as ${status}`
     );
   };
+}
+
+/** The blocks without its key's vote since it last ran with another release, up to the next vote. At most twenty. */
+function missedInSwap(now: Instant, name: string, release: string): number {
+  const samples = now.history.samples.filter(({ at }) => at <= now.sample.at);
+  const before = samples.findLast(({ nodes }) => nodes[name]?.loadedKey && nodes[name].release !== release);
+  if (before?.nodes[name]?.loadedKey !== now.history.validatorKey) return 0;
+  const after = samples.find(({ votes, height }) => votes.endsWith('.') && height > before.height + 2);
+  return after ? after.votes.slice(before.height - after.height).replaceAll('.', '').length : 0;
 }
 
 function hasEverHalted(now: Instant): boolean {
