@@ -118,7 +118,7 @@ async function placeRollout(placing: Placing, it: RolloutWhyCase): Promise<Place
     ...(policy && { group_id: await insertGroup(db, { chain_profile_id: chain, failure_policy: policy }) }),
     ...(rollout.leaderId && { leader_id: await insertRollout(db, { chain_profile_id: chain, status: 'completed' }) }),
     status: rollout.status,
-    status_reason: it.reported?.code ?? null,
+    status_reason: it.reported?.code ?? rollout.statusReason,
     status_reason_params: json(it.reported?.params ?? {}),
     status_changed_at: new Date(rollout.statusChangedAt),
     direction: rollout.direction,
