@@ -105,6 +105,8 @@ async function tryStart(service: ManagedService, request: StartRequest, regained
       // From here on, a service that is found stopped was stopped by somebody else.
       if (hasRun && (await service.shouldRun())) await service.set('run');
     });
+    // The node may halt for a fork before the agent's next look, and its new key would then count as never loaded.
+    if (!isAutomatic) await service.parts.keys?.follow(status);
     if (status.activating && signal.aborted) return 'activating';
     if (status.state === 'running') return 'running';
     if (toleratedRestarts === 0 || signal.aborted || !shouldRun((await service.observe(true)).intent))
