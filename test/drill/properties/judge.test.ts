@@ -144,6 +144,12 @@ const PLANTED = [
   ],
   ['page-invents-a-start', said({ incidents: [{ ...INCIDENT, node: 'old', summary: 'old started at boot with it' }] })],
   [
+    'page-invents-a-halt',
+    said({ incidents: [{ ...INCIDENT, summary: 'Nodes halt there without its release.' }] }),
+    { fork: { height: 110, release: 'v1.0.1' } },
+    FORK,
+  ],
+  [
     'lost-sentry-forgotten',
     (sample) => {
       sample.nodes.validator.peers = 1;

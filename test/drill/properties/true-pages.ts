@@ -112,6 +112,14 @@ export const truePages: Property = {
         .filter(({ node, summary }) => summary.includes('started at boot') && !hasRunSinceFailover(now, node ?? ''))
         .map(({ id, summary }) => [id, `this node has not run since the failover: ${summary}`]),
   }),
+  'page-invents-a-halt': whileHeard({
+    seconds: BRIEF_SECONDS,
+    find: ({ sample: { said, nodes }, history: { fork } }) =>
+      (said?.incidents ?? [])
+        .filter(({ summary }) => summary.includes('halt there without its release'))
+        .filter(() => Object.values(nodes).every(({ release }) => release === fork?.release))
+        .map(({ id, summary }) => [id, `every node runs that release: ${summary}`]),
+  }),
   // It still signs, until the next upgrade stops its last peer.
   'lost-sentry-forgotten': whileHeard({
     seconds: 2 * BRIEF_SECONDS,

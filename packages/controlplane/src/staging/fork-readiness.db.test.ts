@@ -96,6 +96,16 @@ describe('a node that is offline', () => {
     ]);
     expect((await sql('select from incidents')).rowCount).toBe(2);
   });
+
+  it('is no longer said to halt once only an armed node is left', async () => {
+    const chain = await ArmedChain.create(api, { a: {}, b: OFFLINE });
+    await chain.start('v2.0.0', 'b', FORK);
+    await chain.moveTo(FORK_HEIGHT);
+    await setHeartbeat(chain, 'a', '-1 minute');
+    expect(await chain.incidents(MINUTE)).toEqual([expect.stringContaining('halt there without its release')]);
+    await sql(`update rollout_nodes set stage_state = 'armed', stage_goal = 'armed', stage_changed_at = now()`);
+    expect(await chain.incidents(MINUTE)).toEqual([expect.stringMatching(/is due now, .*has an offline agent/)]);
+  });
 });
 
 it('a retry arms a node that the fork has skipped', async () => {

@@ -146,7 +146,7 @@ function incidentOf(upgrade: Upgrade, step: ReminderStep, broken: readonly strin
     Number.isFinite(step.withinMs) && expected_at !== null ? `within ${step.withinMs / HOUR_MS} h, ${at},` : at;
   const what = { name: oneLine(name), readiness: whatIsMissing(upgrade) };
   const why =
-    step === AT_THE_FORK
+    step === AT_THE_FORK && factsOf(upgrade).isLeftAtFork
       ? reason('fork_reached', { ...what, height: height ?? '?' })
       : reason(category, { ...what, when: isAtFork(upgrade) ? `now, ${at},` : soon });
   const nodes = unreadyNodesText(upgrade);
