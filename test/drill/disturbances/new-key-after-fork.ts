@@ -15,8 +15,8 @@ export const disturbance: Disturbance = {
   seconds: 45,
   async begin(run) {
     const [host, { validators }] = [run.fleet.host('standby'), run.fleet.network];
-    const endStop = run.declare('stopped', 'standby');
     await run.type(['hoodcloud-agent', 'stop-node', 'forkd'], { host });
+    const endStop = run.declare('stopped', 'standby');
     return async () => {
       const endRekeying = run.declare('rekeyed', 'standby');
       const { home = '' } = validators.find(({ name }) => name === SPARE) ?? {};
