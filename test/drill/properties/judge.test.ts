@@ -328,6 +328,15 @@ describe('the properties', () => {
     expect(faultsOf(historyWith(change, more)).includes('page-blames-a-good-release')).toBe(isFault);
   });
 
+  it.each([
+    [26, false],
+    [20, true],
+  ])('let a command miss only a start that a person has just made (at %i s)', (startedAt, isFault) => {
+    const upgrade = command({ exitCode: 0, goal: { nodes: ['rpc'], state: { release: 'v1.0.2' } } });
+    const history = historyWith(undefined, { ...upgrade, ...span('stopped', 'rpc', startedAt) });
+    expect(faultsOf(history).includes('false-success')).toBe(isFault);
+  });
+
   it('want a page also for two signers that were brief', () => {
     const brief = (sample) => sample.at < 30 && rpc({ loadedKey: 'AA' })(sample);
     expect(faultsOf(historyWith(brief, span('second-signer')))).toContain('no-page-for-two-signers');

@@ -201,7 +201,7 @@ function shortOf(now: Instant, { nodes, state }: Goal): string[] {
     const node = now.sample.nodes[name];
     if (node === undefined) return false;
     const isReplaced = now.signers.length > 0 && now.past(name).keyFile?.startsWith(now.history.validatorKey);
-    if (node.process === null && (isReplaced || now.is('stopped', name, 10))) return false;
+    if ((node.process === null && isReplaced) || now.is('stopped', name, 10)) return false;
     const seen = { ...node, release: node.release ?? now.past(name).release };
     return Object.entries(state).some(([field, wanted]) => seen[field as keyof NodeTruth] !== wanted);
   });
