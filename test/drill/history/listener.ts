@@ -56,15 +56,18 @@ async function newestRollout(api: Api): Promise<RolloutSaid | null> {
     readyForFork: fork?.nodes.filter(({ ready }) => ready).map(({ node_name }) => node_name) ?? [],
     unharmed: rows
       .filter(({ left_stopped }) => left_stopped)
-      .filter(({ downtime_ms, missed }) => downtime_ms === 0 || (missed?.count === 0 && !missed.at_least))
+      .filter((row) => row.downtime_ms === 0 || countsNoMiss(row))
       .map(({ node_name }) => node_name),
     missedNothing: rows.filter(hasMissedNothing).map(({ node_name }) => node_name),
   };
 }
 
 function hasMissedNothing(row: RolloutNodeView): boolean {
-  const isZero = (row.missed?.count === 0 && !row.missed.at_least) || JSON.stringify(row).includes('missed 0 blocks');
-  return row.status === 'succeeded' && isZero;
+  return row.status === 'succeeded' && (countsNoMiss(row) || JSON.stringify(row).includes('missed 0 blocks'));
+}
+
+function countsNoMiss({ missed }: RolloutNodeView): boolean {
+  return missed?.count === 0 && !missed.at_least;
 }
 
 function countIncidents(metrics: string): number | null {
