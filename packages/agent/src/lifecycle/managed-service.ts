@@ -56,7 +56,7 @@ export interface KeyWatch {
    * @param confirmed the keys that the control plane has found unused
    */
   startCheck?(confirmed?: readonly string[]): StartCheck | null;
-  /** The validator key that it had until the agent started a release which does not load it. */
+  /** The validator key that it should have, and that its release does not load. */
   lostKey?(): string | undefined;
   /** Whether it last ran without an active validator's key. Its node type does not follow a failover. */
   isStandby?(): boolean;

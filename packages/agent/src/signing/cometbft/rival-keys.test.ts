@@ -33,7 +33,7 @@ async function node() {
     rpc,
     give,
     isStandby: () => rivals.isStandby(),
-    follow: (own) => rivals.follow(child.pid, own),
+    follow: (own, local = [own]) => rivals.follow(child.pid, own && { all: [own], local }),
     lostKey: () => rivals.lostKey(),
     check: (mainPid = child.pid, confirmed = undefined) => rivals.startCheck(confirmed)({ mainPid }),
   };
@@ -135,6 +135,30 @@ describe.each([
   it('has no claim to it if its operator has made that start', async () => {
     expect((await afterRelease([inFile])).lostKey()).toBeUndefined();
   });
+});
+
+it('needs a confirmation to load a key that its operator gave it and its release has ignored', async () => {
+  const { give, follow, check, lostKey } = await node();
+  await give(SPARE);
+  await follow(SPARE);
+  await give(STAKED);
+  await follow();
+  await follow(addressOf('new'), []);
+  await follow();
+  expect(lostKey()).toBe(STAKED);
+  expect([await check(), await check(undefined, [STAKED])]).toMatchObject([{ key: STAKED }, 'own']);
+  await follow(STAKED);
+  expect(lostKey()).toBeUndefined();
+});
+
+it.each([
+  ['arrived after its start', STAKED, [SPARE]],
+  ["is no validator's", addressOf('new'), []],
+])('has not lost a key in its file that %s', async (_, inFile, local) => {
+  const { give, follow, lostKey } = await node();
+  await give(inFile);
+  await follow(SPARE, local);
+  expect(lostKey()).toBeUndefined();
 });
 
 it("does not count a remote signer's key as lost, because no file may bring that back", async () => {

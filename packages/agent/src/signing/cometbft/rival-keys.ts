@@ -3,7 +3,7 @@ import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
 import { NodeFailure, SdkNode } from '../../governance/sdk-node.ts';
 import { commandLineOf, threadedProcesses } from '../../host/process-table.ts';
-import type { StartCheck } from '../../lifecycle/managed-service.ts';
+import type { KeysInUse, StartCheck } from '../../lifecycle/managed-service.ts';
 import type { StateFile } from '../../lifecycle/state-file.ts';
 import type { SigningComponent } from '../signing-reader.ts';
 import { liveKeySource, readKeyFile } from './local-key.ts';
@@ -20,7 +20,7 @@ interface KnownKeys {
   /** The key that the node last ran with; empty if its remote signer has not shown it. */
   readonly own: string;
   readonly isRemote: boolean;
-  /** Its validator key before the agent's last start, for as long as its key file stays as that start has shown it. */
+  /** The validator key that it had or was given before its last start, while its key file stays as that start showed it. */
   readonly before?: { readonly key: string; readonly inFile: string | null } | undefined;
 }
 
@@ -40,9 +40,9 @@ export class RivalKeys {
     this.record = stored;
   }
 
-  /** @param own the address that the node has just answered with; without it, the node is asked nothing */
-  async follow(mainPid: number, own?: string): Promise<void> {
-    const asked = this.#asked;
+  /** @param inUse what the node has just answered; without it, the node is asked nothing */
+  async follow(mainPid: number, inUse?: KeysInUse): Promise<void> {
+    const [asked, own] = [this.#asked, inUse?.all[0]];
     const isCurrent = own === asked.own && Date.now() < asked.atMs + REFRESH_MS;
     if (mainPid === asked.mainPid && isCurrent) return;
     const live = await this.#liveKey(mainPid);
@@ -50,11 +50,15 @@ export class RivalKeys {
     const listed = own === undefined ? null : await this.#validators().catch(() => null);
     if (performance.now() < this.#doubtsUntilMs) return;
     const known = this.record.read();
-    const before = known?.before?.inFile === live.address ? known.before : undefined;
+    const validators = listed?.sort() ?? known?.validators ?? [];
+    // The file is older than the process, and yet the node has another key. It may never have signed with that one.
+    const ignored = inUse?.local?.length === 0 && validators.find((key) => key === live.address && key !== own);
+    const earlier = known?.before?.inFile === live.address ? known.before : undefined;
+    const before = ignored ? { key: ignored, inFile: ignored } : earlier;
     // A release may ignore its key file, so only an answer shows that the lost key is back.
     const presumed = before !== undefined && this.lostKey() !== undefined ? null : live.address;
     await this.record.write({
-      validators: listed?.sort() ?? known?.validators ?? [],
+      validators,
       own: own ?? presumed ?? known?.own ?? '',
       isRemote: live.address === null,
       before,

@@ -43,7 +43,7 @@ export class ComponentKeys implements KeyWatch {
         await keys.follow(node, this.#cometBft.home !== undefined, inUse);
       }
     });
-    if (status.state === 'running' && status.mainPid !== null) await this.#rivals.follow(status.mainPid, inUse?.all[0]);
+    if (status.state === 'running' && status.mainPid !== null) await this.#rivals.follow(status.mainPid, inUse);
   }
 
   snapshot(): () => Promise<unknown> {
