@@ -46,8 +46,8 @@ it('totals what the attempts cost, unless a node may still be down', () => {
 });
 
 it('a rollback that may have left a node on the new version is no success', () => {
-  const status_reason = reasonView('rollback_completed', { count: 1, not_undone: 1 });
-  expect(outcomeOf(rolloutView({ status: 'rolled_back', status_reason }), 'rollback')?.exitCode).toBe(1);
+  const status_reason = reasonView('rollback_incomplete', { count: 1 });
+  expect(outcomeOf(rolloutView({ status: 'failed', status_reason }), 'rollback')?.exitCode).toBe(1);
 });
 
 it.each(['health_check_stalled', 'upgrade_regressed', 'catch_up_timed_out', 'failure_threshold_exceeded'])(

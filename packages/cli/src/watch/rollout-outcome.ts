@@ -35,9 +35,7 @@ export function outcomeOf(
   const next = `hoodctl rollout nodes ${rollout.id}`;
   // After a retry, the reason is a moment ahead of the status.
   if (rollout.status === 'rolled_back' || reason?.code === 'rollback_completed') {
-    const isWhole = !reason?.params.not_undone;
-    const exitCode = isWhole && wanted === 'rollback' ? EXIT.done : EXIT.failed;
-    return { exitCode, sentence: `Rolled back.${why}`, next: isWhole ? null : next };
+    return { exitCode: wanted === 'rollback' ? EXIT.done : EXIT.failed, sentence: `Rolled back.${why}`, next: null };
   }
   const retry = reason?.params.not_upgraded ? `hoodctl rollout retry ${rollout.id} NODE` : next;
   if (rollout.status === 'completed')

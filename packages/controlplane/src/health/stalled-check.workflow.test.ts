@@ -4,6 +4,8 @@ import { ComponentReportSchema, RuntimeType } from '@hoodcloud/contracts/wire/ag
 import { RolloutLab } from '@hoodcloud/testkit/rollout-lab';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { ReconcilerRunner } from '../app/reconciler-runner.ts';
+import { requestControl } from '../rollouts/control/request-control.ts';
+import { wakeRollout } from '../temporal/temporal-outbox.ts';
 import { chainHealth } from '../testing/health/health-fixture.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
 import { healthValidation } from './health-validation.ts';
@@ -59,7 +61,7 @@ async function twoNodes(migration_type) {
     min_attempted: 1,
   });
   const row = await lab.rollout(rolloutId);
-  const { target_binary_checksum: runningChecksum, binary_name: binaryName } = row;
+  const { target_binary_checksum: target, binary_name: binaryName } = row;
   if (migration_type === 'breaking') stalling.add(row.chain_profile_id);
   const sessions = new Map(nodes.map((nodeId) => [nodeId, randomUUID()]));
   const agent = {
@@ -76,7 +78,7 @@ async function twoNodes(migration_type) {
     .values([...sessions].map(([node_id, id]) => ({ id, node_id, ...agent })))
     .execute();
   const upgraded = () => lab.commandsOf(rolloutId, 'UPGRADE').map(({ nodeId }) => nodeId);
-  const beat = (page) => {
+  const beat = (page, runningChecksum = target) => {
     const heartbeats = nodes.map((nodeId) => {
       const state = upgraded().includes(nodeId) ? { runningChecksum, ...PAGES[page]() } : PAGES.synced();
       const report = { binaryName, runtimeType: RuntimeType.SYSTEMD, active: true, mainPid: 7, ...state };
@@ -90,10 +92,10 @@ async function twoNodes(migration_type) {
     return storeHeartbeats(lab.db, judges, heartbeats);
   };
   /** The upgraded nodes keep showing this page until the rollout's row is as wanted. */
-  const until = (page, holds) =>
+  const until = (page, holds, runningChecksum = target) =>
     vi.waitUntil(
       async () => {
-        await beat(page);
+        await beat(page, runningChecksum);
         const rollout = await lab.rollout(rolloutId);
         return holds(rollout) && rollout;
       },
@@ -140,6 +142,31 @@ it.concurrent('a rollback also rolls back the node with the stalled check', asyn
   await lab.order(rolloutId, 'rollback');
   await until('migrating', ({ status }) => status === 'rolled_back');
   expect([await first(), undone()]).toMatchObject([{ upgrade_phase: 'ROLLED_BACK' }, 1]);
+});
+
+it.concurrent('a rollback from before the stall leaves that node, fails, and ends once the node is retried', async () => {
+  const { rolloutId, until, first, upgraded, undone } = await stalled();
+  const stall = await lab.db.selectFrom('health_validations').selectAll().where('rollout_id', '=', rolloutId).execute();
+  const created_at = new Date(stall[0].stalled_at.getTime() - 1);
+  await lab.db
+    .insertInto('rollout_controls')
+    .values({ rollout_id: rolloutId, kind: 'rollback', actor: 'ops', created_at })
+    .execute();
+  await wakeRollout(lab.db, rolloutId);
+  const ended = await until('migrating', ({ status }) => ['failed', 'rolled_back'].includes(status));
+  expect([ended.status, await first(), undone()]).toMatchObject([
+    'failed',
+    { status_reason: 'health_check_abandoned' },
+    0,
+  ]);
+
+  const order = { rolloutId, kind: 'retry', nodeId: upgraded()[0], actor: 'ops' };
+  const retry = (terms) =>
+    lab.db.transaction().execute((tx) => requestControl(tx, { targets: lab.sources() }, { ...order, terms }));
+  await expect(retry({})).rejects.toThrow('acknowledge_state_risk');
+  await retry({ acknowledge_state_risk: true });
+  await until('synced', ({ status }) => status === 'rolled_back', (await first()).previous_checksum);
+  expect(await first()).toMatchObject({ status: 'rolled_back', attempt_direction: 'rollback', attempt_count: 2 });
 });
 
 it.concurrent.each([false, true])(

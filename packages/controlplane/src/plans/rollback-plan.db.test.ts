@@ -203,6 +203,15 @@ it('lists the undo of each hook, the hooks without one, and the agents that run 
   ]);
 });
 
+it('names a node that is left out because its upgrade has failed without an undo', async () => {
+  const { a, plan } = await completed();
+  const stuck = { status: 'failed', status_reason: 'failed_rollback' };
+  await api.database.db.updateTable('rollout_nodes').set(stuck).where('node_id', '=', a).execute();
+  expect((await plan()).components).toMatchObject([
+    { nodes: [{ node_name: 'b' }], warnings: [expect.stringMatching(/may have the new version.*: a\.$/)] },
+  ]);
+});
+
 describe('a newer attempt', () => {
   const stuck = { status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' } as const;
   async function newer(

@@ -108,7 +108,11 @@ function nodeWarnings({ offline_policy }: RolloutRow, all: readonly RollbackNode
     ),
     ...naming(
       'Left out until you retry their failed rollback',
-      all.filter(({ status }) => status === 'failed'),
+      all.filter(({ status, direction }) => status === 'failed' && direction === 'rollback'),
+    ),
+    ...naming(
+      'Left out although they may have the new version, because their upgrade has failed',
+      all.filter(({ status, direction }) => status === 'failed' && direction === 'upgrade'),
     ),
     ...naming(
       'In an attempt that finishes first',

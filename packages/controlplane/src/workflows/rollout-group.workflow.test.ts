@@ -78,6 +78,21 @@ longTest(
   },
 );
 
+it('keeps the earlier component on a host whose later one has failed without an undo', async () => {
+  const { groupId, nodes } = await groups.companionsTurn('manual', () => ({ outcome: 'completed' }));
+  await groups.until(groupId, 'completed');
+  const [execution, companion] = (await groups.rollouts(groupId)).map(({ id }) => id);
+  await lab.db
+    .updateTable('rollout_nodes')
+    .set({ status: 'failed', status_reason: 'health_check_abandoned' })
+    .where((eb) => eb.and({ rollout_id: companion, node_id: nodes[0] }))
+    .execute();
+  await groups.order(groupId, 'rollback');
+  expect(await groups.until(groupId, 'failed')).toMatchObject({ status_reason: 'group_rollback_incomplete' });
+  const rows = await Promise.all(nodes.map((nodeId) => lab.row(execution, nodeId)));
+  expect(rows.map(({ status }) => status)).toEqual(['succeeded', 'rolled_back']);
+});
+
 longTest('says which skipped nodes still need a component', async () => {
   const { groupId, nodes } = await groups.scene(2);
   const [offline = '', other = ''] = nodes;

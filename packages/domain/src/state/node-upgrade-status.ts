@@ -16,7 +16,7 @@ export type NodeUpgradeStatus = (typeof NODE_UPGRADE_STATUSES)[number];
  * The edges of the specification's diagram, plus a rollback attempt, its success, and a retry of a rolled-back node. An
  * attempt whose agent is unreachable can be suspended as `skipped`. It leaves that status when it resumes, as a retry
  * does. A failed rollback that the agent finishes later turns `failed` into `rolled_back`, and a rollback on the host
- * does that to `succeeded`.
+ * does that to either.
  */
 export const NODE_UPGRADE_TRANSITIONS: TransitionTable<NodeUpgradeStatus> = {
   pending: ['in_progress', 'skipped'],

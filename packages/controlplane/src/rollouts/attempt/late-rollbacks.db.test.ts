@@ -73,6 +73,15 @@ it('shows the node as rolled back and resolves the incident, without a new failu
   expect(await takeLateRollbacks(db, sources)).toBe(0);
 });
 
+it('wakes the rollout, whose rollback may have failed for that node alone', async () => {
+  const { db, ref, report, seen, end } = await stuck();
+  await end();
+  await report(Outcome.ROLLED_BACK);
+  await db.deleteFrom('engine_messages').execute();
+  await seen();
+  expect(JSON.stringify(await db.selectFrom('engine_messages').selectAll().execute())).toContain(ref.rolloutId);
+});
+
 it('opens no incident if the rollback is finished before the workflow reads the failure', async () => {
   const { report, seen, end } = await stuck();
   await report(Outcome.ROLLED_BACK);

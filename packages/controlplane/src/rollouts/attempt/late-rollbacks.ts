@@ -8,6 +8,7 @@ import { markResultsTaken } from '../../commands/command-store.ts';
 import type { Database, Db } from '../../db/database.ts';
 import type { Reconciler } from '../../feature/feature.ts';
 import { resolveIncidentOf } from '../../incidents/incident-service.ts';
+import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow } from '../store/rollout-row.ts';
@@ -69,6 +70,7 @@ async function takeResult(tx: Db, sources: TargetSources, ref: AttemptRef, row: 
     await transitionRolloutNode(tx, { ...ref, ...change, facts: { error_message: messageOf(reason) } });
     await recordPreviousVersion(tx, rollout, row);
     await resolveIncidentOf(tx, attemptIdOf(ref), { actor: ACTOR, reason: 'the agent has finished the rollback' });
+    await wakeRollout(tx, ref.rolloutId);
     return;
   }
   // A read-only disk kept the agent from recording the failure, and after a reboot it resumed the upgrade. That version

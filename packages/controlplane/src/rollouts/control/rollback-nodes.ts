@@ -5,6 +5,7 @@ import { type RollbackRisk, rollbackRisk } from '@hoodcloud/domain/release/rollb
 import { rollbackOrder } from '@hoodcloud/domain/rollout/decide/decide-rollback';
 import { attemptId } from '@hoodcloud/domain/state/agent-operation';
 import type { NodeUpgradeStatus } from '@hoodcloud/domain/state/node-upgrade-status';
+import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import { type Db, databaseNow } from '../../db/database.ts';
 import { isOnline } from '../../nodes/liveness.ts';
@@ -14,7 +15,7 @@ import { checkpointPolicyOf, leavesOneWayData } from '../release/rollout-checkpo
 import { loadCommandSettings } from '../release/upgrade-command.ts';
 import type { ChainFiles } from '../snapshot/chain-facts.ts';
 import { CHANGED_BY } from '../store/newer-rollouts.ts';
-import { writeRestores } from '../store/request-rollbacks.ts';
+import { hasFailedWithRelease, writeRestores } from '../store/request-rollbacks.ts';
 import { ControlRefusedError } from '../store/rollout-errors.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 
@@ -24,6 +25,7 @@ interface NodeRow {
   readonly name: string;
   readonly nodeType: string;
   readonly status: NodeUpgradeStatus;
+  readonly direction: RolloutDirection;
   readonly attempts: number;
   readonly durationMs: number | null;
   readonly previousVersion: string | null;
@@ -50,12 +52,12 @@ export async function loadRollbackNodes(
     select mine.id, mine.node_id as "nodeId", n.name, mine.status, mine.attempt_count as attempts,
            n.node_type as "nodeType", mine.duration_ms as "durationMs", mine.previous_version as "previousVersion",
            n.agent_capabilities as capabilities, n.last_heartbeat_at as "lastHeartbeatAt", own.checkpoints,
-           ${CHANGED_BY} as "changedBy"
+           mine.attempt_direction as direction, ${CHANGED_BY} as "changedBy"
       from rollout_nodes mine join nodes n on n.id = mine.node_id
       left join node_components own on own.node_id = n.id and own.binary_name = ${rollout.binary_name}
      where mine.rollout_id = ${rollout.id} and (mine.rollout_id = any(mine.host_rollout_ids)) is not false
        and (mine.status in ('succeeded', 'in_progress', 'validating') or mine.status_reason = 'outcome_unknown'
-            or (mine.status = 'failed' and mine.attempt_direction = 'rollback'))`.execute(db);
+            or ${hasFailedWithRelease('mine')})`.execute(db);
   const { preset = null } = await loadCommandSettings(chains, rollout);
   const now = new Date(await databaseNow(db));
   const restored = rows.filter((row) => row.changedBy === null && checkpointOf(rollout, row, now));
@@ -92,7 +94,7 @@ function checkpointOf(
   return checkpoints?.find(({ attempt_id, expires_at }) => upgrades.includes(attempt_id) && new Date(expires_at) > now);
 }
 
-/** Whether a request for the whole rollout covers the node. One whose rollback has failed needs a retry. */
+/** Whether a request for the whole rollout covers the node. One that has failed needs a retry or a repair. */
 export function isCovered({ changedBy, status }: RollbackNode): boolean {
   return changedBy === null && status !== 'failed';
 }
@@ -109,10 +111,11 @@ export async function acceptRollbackRisk(
   { acknowledge_state_risk: acknowledged, keep_data: keepData }: RollbackRequest = {},
   nodeId?: string,
 ): Promise<void> {
-  // A plain retry repeats what was accepted before.
-  if (nodeId !== undefined && !acknowledged && !keepData) return;
   const all = await loadRollbackNodes(tx, chains, rollout, keepData);
   const nodes = all.filter((node) => (nodeId === undefined ? isCovered(node) : node.nodeId === nodeId));
+  // A plain retry repeats what was accepted for the node's last rollback.
+  const isRepeated = nodeId !== undefined && nodes.every(({ direction }) => direction === 'rollback');
+  if (isRepeated && !acknowledged && !keepData) return;
   const message = riskToAcknowledge(rollout, nodes);
   if (message === null || acknowledged) return writeRestores(tx, nodes);
   throw new ControlRefusedError(nodeId === undefined ? 'rollback' : 'retry', {

@@ -1,13 +1,21 @@
 import type { DataRestore } from '@hoodcloud/domain/release/rollback-risk';
+import { NOT_UNDONE } from '@hoodcloud/domain/rollout/decide/rollout-outcome';
 import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
-import { sql } from 'kysely';
+import { type RawBuilder, sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { CHANGED_BY } from './newer-rollouts.ts';
 import type { RolloutRow } from './rollout-row.ts';
 
+/** Whether the row with this alias may have left its node with the release, although it has failed. */
+export function hasFailedWithRelease(alias: string): RawBuilder<boolean> {
+  const row = sql.raw(alias);
+  return sql`(${row}.status = 'failed'
+    and (${row}.attempt_direction = 'rollback' or ${row}.status_reason = any(${NOT_UNDONE}::text[])))`;
+}
+
 /**
  * Requests a rollback attempt for every node that succeeded and that no newer rollout has changed since. In a group, a
- * node keeps this component while a later component is still not rolled back on it because it was offline.
+ * node keeps this component while a later component is still not rolled back on it.
  * @param directions of the rows to include; a succeeded row with `rollback` was requested before, and perhaps skipped
  */
 export async function requestRollbacks(
@@ -25,7 +33,10 @@ export async function requestRollbacks(
                           and r.leader_id is null and r.direction = 'rollback' and later.node_id = mine.node_id
                           and (later.status in ('succeeded', 'in_progress', 'validating')
                                or later.status_reason = 'outcome_unknown'
-                               or (later.status = 'failed' and later.status_reason = 'agent_offline')))`.execute(tx);
+                               -- An agent that returns too late undoes its upgrade, and the row does not show that.
+                               or ${hasFailedWithRelease('later')} and later.status_reason <> 'agent_unreachable'))`.execute(
+    tx,
+  );
 }
 
 /** Records, by row id, whether the next rollback attempt restores the node's checkpoint. */

@@ -104,6 +104,14 @@ describe('conditions beyond the status', () => {
     expect(refusal('retry', 'failed', { ...back, node: { ...failed, attemptDirection: 'rollback' } })).toBe('legal');
   });
 
+  test.each([
+    ['health_check_abandoned', 'legal'],
+    ['failed_rollback', 'rolled_back'],
+  ])('after a rollback, the retry of an upgrade that ended as %s is %s', (statusReason, verdict) => {
+    const node = { status: 'failed', attemptDirection: 'upgrade', statusReason, newerRolloutId: null } as const;
+    expect(refusal('retry', 'failed', { direction: 'rollback', node })).toBe(verdict);
+  });
+
   test('a retry does not restart a node that is already back', () => {
     const node = { status: 'rolled_back', attemptDirection: 'rollback', newerRolloutId: null } as const;
     expect(refusal('retry', 'rolled_back', { direction: 'rollback', node })).toBe('node_not_retryable');

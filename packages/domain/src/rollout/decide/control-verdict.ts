@@ -11,6 +11,7 @@ import { startApprovalDue } from '../gates/trust.ts';
 import { hasUnknownOutcome, wantsAttempt } from '../snapshot/decision-context.ts';
 import { followsLeader, type RolloutNodeFacts, type RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { canaryBatchEnded } from '../strategy/canary.ts';
+import { isNotUndone } from './rollout-outcome.ts';
 
 /** The node that a control names. */
 export interface ControlNodeFacts {
@@ -123,6 +124,10 @@ function refusalOfSkipped(node: ControlNodeFacts, { status, startApprovalDue }: 
   );
 }
 
+const NO_MORE_UPGRADES = 'The rollout was rolled back, so it no longer upgrades nodes: create a new rollout.';
+const UNDO_ON_HOST =
+  'Its upgrade has failed and was not seen to be undone. See what runs there with hoodcloud-agent status, and undo it with hoodcloud-agent rollback.';
+
 function retry(facts: ControlFacts): ControlVerdict {
   const { node, direction } = facts;
   if (node === null) return refuse('node_not_in_rollout', 'The node is not part of the rollout.');
@@ -133,9 +138,9 @@ function retry(facts: ControlFacts): ControlVerdict {
       `The node is ${node.status}: only failed, rolled_back and skipped nodes can be retried.`,
     );
   }
-  if (direction === 'rollback' && node.attemptDirection === 'upgrade') {
-    return refuse('rolled_back', 'The rollout was rolled back, so it no longer upgrades nodes: create a new rollout.');
-  }
+  // A node whose check was ended has the whole release, so it goes back like one that has passed.
+  if (direction === 'rollback' && node.attemptDirection === 'upgrade' && node.statusReason !== 'health_check_abandoned')
+    return refuse('rolled_back', isNotUndone({ statusReason: null, ...node }) ? UNDO_ON_HOST : NO_MORE_UPGRADES);
   if (node.status === 'rolled_back' && node.attemptDirection === 'rollback') {
     return refuse('node_not_retryable', 'The node is already back on its previous version.');
   }

@@ -226,12 +226,19 @@ describe('the end of a rollback', () => {
     });
   });
 
-  test.each(['health_check_abandoned', 'failed_rollback'])('names a node whose upgrade ended as %s', (statusReason) => {
-    const nodes = [returned('a', 'rolled_back'), ended('left', 'failed', { statusReason })];
-    expect(decideNext(aSnapshot({ rollout: back, nodes, controls: [ordered] }), now)).toMatchObject({
-      reason: { params: { detail: expect.stringMatching(/^May be on the new version.*left/) } },
-    });
-  });
+  test.each(['health_check_abandoned', 'failed_rollback', 'agent_unreachable'])(
+    'is failed while an upgrade that ended as %s is not undone',
+    (statusReason) => {
+      const nodes = [returned('a', 'rolled_back'), ended('left', 'failed', { statusReason })];
+      const failed = { ...back, status: 'failed', statusReason: 'rollback_incomplete', statusChangedAt: 9_000 };
+      for (const rollout of [back, failed]) {
+        expect(decideNext(aSnapshot({ rollout, nodes, controls: [ordered] }), now)).toMatchObject({
+          status: 'failed',
+          reason: { params: { count: 1, detail: 'May be on the new version: left.' }, nodeIds: ['left'] },
+        });
+      }
+    },
+  );
 
   test('is failed, and names the nodes that were not rolled back', () => {
     const nodes = [returned('a', 'rolled_back'), returned('b', 'failed')];

@@ -70,8 +70,8 @@ const isLeftOut = (row: RolloutNodeFacts): boolean => row.status === 'skipped' &
 function leftStopped(rows: Rows): string[] {
   const stopped = rows.filter((row) => row.status === 'succeeded' && isLeftStopped(row));
   const warning = 'The upgrade has failed on other nodes, so roll it back before you rely on a stopped one.';
-  const isInDoubt = stopped.length > 0 && rows.some(isFailure);
-  return [...listed(LEFT_STOPPED, stopped), ...(isInDoubt ? [warning] : [])];
+  const isSuspect = stopped.length > 0 && rows.some(isFailure);
+  return [...listed(LEFT_STOPPED, stopped), ...(isSuspect ? [warning] : [])];
 }
 
 /** Names every node that does not simply run the release, and counts the skipped ones that still need it. */
@@ -138,23 +138,25 @@ export function withUnknownOutcomes({ code, params }: Reason, rows: Rows): Reaso
   });
 }
 
+/** An upgrade that has failed for one of these reasons may have left the new version installed. */
+export const NOT_UNDONE: readonly string[] = [
+  'agent_unreachable',
+  'health_check_abandoned',
+  'failed_rollback',
+] satisfies ReasonCode[];
+
+/** No request for a rollback covers such a node. */
+export function isNotUndone(row: Pick<RolloutNodeFacts, 'status' | 'attemptDirection' | 'statusReason'>): boolean {
+  return row.status === 'failed' && row.attemptDirection === 'upgrade' && NOT_UNDONE.includes(row.statusReason ?? '');
+}
+
+const isInDoubt = (row: RolloutNodeFacts): boolean => hasUnknownOutcome(row) || isNotUndone(row);
+
 /** Nodes that are not rolled back: they run the new version, or their version is unknown. */
 function notRolledBack(rows: Rows): Rows {
   return rows.filter(
     (row) =>
-      row.status === 'succeeded' ||
-      hasUnknownOutcome(row) ||
-      (row.status === 'failed' && row.attemptDirection === 'rollback'),
-  );
-}
-
-const NOT_UNDONE = ['agent_unreachable', 'health_check_abandoned', 'failed_rollback'];
-
-/** Upgrades that failed and were not undone: no rollback covers them, and the new version may be installed. */
-function notUndone(rows: Rows): Rows {
-  return rows.filter(
-    (row) =>
-      row.status === 'failed' && row.attemptDirection === 'upgrade' && NOT_UNDONE.includes(row.statusReason ?? ''),
+      row.status === 'succeeded' || isInDoubt(row) || (row.status === 'failed' && row.attemptDirection === 'rollback'),
   );
 }
 
@@ -166,7 +168,7 @@ function isUntouched(row: RolloutNodeFacts): boolean {
 /** Whether a rollback left nodes behind, and none of them because its rollback was tried and failed. */
 export function leftOnlySilentNodes(rows: Rows): boolean {
   const left = notRolledBack(rows);
-  return left.length > 0 && left.every((row) => isUntouched(row) || hasUnknownOutcome(row));
+  return left.length > 0 && !left.some(isFailedRollback);
 }
 
 /** Whether the node's rollback was tried and failed. */
@@ -195,7 +197,7 @@ function rollbackIncomplete(rows: Rows): Reason {
   const sentences = [
     ...listed('Still on the new version', left.filter(isUntouched)),
     ...listed('Rollback failed', failed),
-    ...listed('May be on the new version', [...left.filter(hasUnknownOutcome), ...notUndone(rows)]),
+    ...listed('May be on the new version', left.filter(isInDoubt)),
     ...listed(LEFT_STOPPED, rolledBack(rows).filter(isLeftStopped)),
   ];
   const ids = left.map(({ nodeId }) => nodeId);
@@ -203,13 +205,13 @@ function rollbackIncomplete(rows: Rows): Reason {
 }
 
 function rollbackCompleted(rows: Rows): Reason {
-  const [back, unsure] = [rolledBack(rows), notUndone(rows)];
+  // Earlier releases ended a rollback like this despite such nodes.
+  const [back, unsure] = [rolledBack(rows), rows.filter(isNotUndone)];
   const undone = rows.filter(
     (row) => row.attemptDirection === 'upgrade' && row.phase === 'ROLLED_BACK' && !unsure.includes(row),
   );
   return reason('rollback_completed', {
     count: back.length,
-    ...(unsure.length > 0 && { not_undone: unsure.length }),
     ...detail([
       ...listed('Already back after a failed upgrade', undone),
       ...listed('May be on the new version', unsure),
