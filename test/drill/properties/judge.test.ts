@@ -86,6 +86,7 @@ const PLANTED = [
   ['called-signing', chain({ votes: 'x'.repeat(20) })],
   ['called-not-signing', said({ validatorsNotSigning: 1 }), {}, span('blind')],
   ['wrong-version', shownAs({ version: 'v1.0.0' })],
+  ['called-rolled-back', rollout({ status: 'rolled_back' })],
   ['passed-a-bad-release', (sample) => rpc({ process: `${Math.floor(sample.at / 40)}` })(sample), BAD],
   [
     'passed-a-refusing-sentry',

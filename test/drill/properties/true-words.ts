@@ -49,6 +49,10 @@ export const trueWords: Property = {
     const version = sample.said?.nodes[name]?.version;
     return version && release && version !== release && `runs ${release}, and is shown with ${version}`;
   }),
+  'called-rolled-back': aboutNodes(({ sample }, _, { release }) => {
+    const rollout = sample.said?.rollout;
+    return rollout?.status === 'rolled_back' && rollout.version === release && `runs ${release} after its rollback`;
+  }),
   'passed-a-bad-release': aboutNodes(badlyOffAs('succeeded')),
 
   // Such a sentry follows the chain, and the validator signs through the other one until that is upgraded too.

@@ -1,7 +1,7 @@
 import { promoteStandby, retireValidator } from './fail-over.ts';
 import type { Run } from './run.ts';
 
-const KEYLESS = 'v1.0.3';
+export const KEYLESS = 'v1.0.3';
 
 /**
  * A release leaves the validator running without its key while the server is away, and the standby takes over. The
