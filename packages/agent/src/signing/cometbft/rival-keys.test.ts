@@ -33,7 +33,7 @@ async function node() {
     rpc,
     give,
     isStandby: () => rivals.isStandby(),
-    follow: (own, local = [own]) => rivals.follow(child.pid, own && { all: [own], local }),
+    follow: (own, newKey = null) => rivals.follow(child.pid, async () => newKey, own),
     lostKey: () => rivals.lostKey(),
     check: (mainPid = child.pid, confirmed = undefined) => rivals.startCheck(confirmed)({ mainPid }),
   };
@@ -132,8 +132,8 @@ describe.each([
     expect(lostKey()).toBeUndefined();
   });
 
-  it('has no claim to it if its operator has made that start', async () => {
-    expect((await afterRelease([inFile])).lostKey()).toBeUndefined();
+  it('has a claim to it after a start by its operator only if it is still in the file', async () => {
+    expect((await afterRelease([inFile])).lostKey()).toBe(inFile === STAKED ? STAKED : undefined);
   });
 });
 
@@ -143,7 +143,7 @@ it('needs a confirmation to load a key that its operator gave it and its release
   await follow(SPARE);
   await give(STAKED);
   await follow();
-  await follow(addressOf('new'), []);
+  await follow(addressOf('new'));
   await follow();
   expect(lostKey()).toBe(STAKED);
   expect([await check(), await check(undefined, [STAKED])]).toMatchObject([{ key: STAKED }, 'own']);
@@ -152,12 +152,12 @@ it('needs a confirmation to load a key that its operator gave it and its release
 });
 
 it.each([
-  ['arrived after its start', STAKED, [SPARE]],
-  ["is no validator's", addressOf('new'), []],
-])('has not lost a key in its file that %s', async (_, inFile, local) => {
+  ['arrived after its start', STAKED, STAKED],
+  ["is no validator's", addressOf('new'), null],
+])('has not lost a key in its file that %s', async (_, inFile, newKey) => {
   const { give, follow, lostKey } = await node();
   await give(inFile);
-  await follow(SPARE, local);
+  await follow(SPARE, newKey);
   expect(lostKey()).toBeUndefined();
 });
 

@@ -3,7 +3,7 @@ import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
 import { NodeFailure, SdkNode } from '../../governance/sdk-node.ts';
 import { commandLineOf, threadedProcesses } from '../../host/process-table.ts';
-import type { KeysInUse, StartCheck } from '../../lifecycle/managed-service.ts';
+import type { StartCheck } from '../../lifecycle/managed-service.ts';
 import type { StateFile } from '../../lifecycle/state-file.ts';
 import type { SigningComponent } from '../signing-reader.ts';
 import { liveKeySource, readKeyFile } from './local-key.ts';
@@ -40,19 +40,23 @@ export class RivalKeys {
     this.record = stored;
   }
 
-  /** @param inUse what the node has just answered; without it, the node is asked nothing */
-  async follow(mainPid: number, inUse?: KeysInUse): Promise<void> {
-    const [asked, own] = [this.#asked, inUse?.all[0]];
+  /**
+   * @param newKey the key that has come into its file since its start, if any
+   * @param own the address that the node has just answered with; without it, the node is asked nothing
+   */
+  async follow(mainPid: number, newKey: () => Promise<string | null>, own?: string): Promise<void> {
+    const asked = this.#asked;
     const isCurrent = own === asked.own && Date.now() < asked.atMs + REFRESH_MS;
     if (mainPid === asked.mainPid && isCurrent) return;
     const live = await this.#liveKey(mainPid);
     if (live === null) return;
     const listed = own === undefined ? null : await this.#validators().catch(() => null);
+    // It was started with that file, and yet has another key. It may never have signed with the one in the file.
+    const ignoresFile = own !== undefined && own !== live.address && (await newKey()) === null;
     if (performance.now() < this.#doubtsUntilMs) return;
     const known = this.record.read();
     const validators = listed?.sort() ?? known?.validators ?? [];
-    // The file is older than the process, and yet the node has another key. It may never have signed with that one.
-    const ignored = inUse?.local?.length === 0 && validators.find((key) => key === live.address && key !== own);
+    const ignored = ignoresFile && validators.find((key) => key === live.address);
     const earlier = known?.before?.inFile === live.address ? known.before : undefined;
     const before = ignored ? { key: ignored, inFile: ignored } : earlier;
     // A release may ignore its key file, so only an answer shows that the lost key is back.

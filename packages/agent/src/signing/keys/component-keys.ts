@@ -43,7 +43,8 @@ export class ComponentKeys implements KeyWatch {
         await keys.follow(node, this.#cometBft.home !== undefined, inUse);
       }
     });
-    if (status.state === 'running' && status.mainPid !== null) await this.#rivals.follow(status.mainPid, inUse);
+    if (status.state === 'running' && status.mainPid !== null)
+      await this.#rivals.follow(status.mainPid, () => this.#cometBft.newKey(), inUse?.all[0]);
   }
 
   snapshot(): () => Promise<unknown> {
