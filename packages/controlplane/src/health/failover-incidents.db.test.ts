@@ -375,3 +375,23 @@ it.each([
   await other.report(STOPPED);
   expect((await page()).summary, 'stopped').not.toContain(name);
 });
+
+const OTHER_KEY = { keys: { identity: 'BB', count: 1 }, standing: 'inactive' };
+const IDLE = { ...STOPPED, ...signs('--', { keys: undefined, standing: undefined, currentTurn: undefined }) };
+
+it('a standby whose release has ignored the key is paged for while it is down, until another node signs', async () => {
+  const chain = randomUUID();
+  const [standby, old] = [await aNode({ chain }), await aNode({ chain })];
+  const page = async () => (await standby.incidents(40)).find(({ category }) => category === 'validator_not_signing');
+  const withKey = signs('SS', { localKeys: { ids: ['AA'] } });
+  await old.report(withKey);
+  await old.report(STOPPED);
+  await standby.report(signs('--', { ...OTHER_KEY, localKeys: { ids: [] }, ignoredKey: 'AA' }));
+  expect((await page()).summary).toContain('in its key file');
+  await standby.report(IDLE);
+  expect((await page())?.summary).toContain('it is not running');
+  await old.report(withKey);
+  expect(await page()).toBeUndefined();
+  await standby.report(signs('--', { ...OTHER_KEY, localKeys: { ids: ['BB'] } }));
+  expect(await page(), 'with its own key again').toBeUndefined();
+});

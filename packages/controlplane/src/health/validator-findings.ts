@@ -76,7 +76,8 @@ export async function validatorFindings(
       isAccepted: resolvedAfter(validator.signedAt),
     };
     // Whoever resolves the incident of a changed key says that the validator has moved away on purpose.
-    if (hasLostKeys(signing) && (await isAccepted(finding))) await forgetSigning(db, id);
+    const mayHaveMoved = hasLostKeys(signing) && !signing.signedAs?.wasIgnored;
+    if (mayHaveMoved && (await isAccepted(finding))) await forgetSigning(db, id);
     else findings.push(finding);
   }
   return findings;

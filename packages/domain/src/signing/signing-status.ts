@@ -32,7 +32,7 @@ export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Si
   const known = {
     ...facts,
     standing: facts.standing ?? (hasSameKeys ? earlier : null) ?? null,
-    signedAs: previous?.signedAs ?? null,
+    signedAs: keysOwed(facts, previous?.signedAs ?? null),
   };
   const [status, cause] = statusOf(known, node);
   const signedAs = status === 'signing' ? (facts.keys ?? known.signedAs ?? UNNAMED) : known.signedAs;
@@ -40,6 +40,13 @@ export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Si
   const missing = status === 'signing' && keyLoss && facts.keys;
   const note = missing ? `only ${missing.count} of its ${keyLoss.before} keys are loaded` : cause;
   return { ...known, status, cause: note, signedAs, ...(keyLoss && { keyLoss }) };
+}
+
+/** A standby that ignores the key it was started with is that validator too, until it runs with a key of its own. */
+function keysOwed({ keys, standing, ignoredKey }: SigningFacts, signedAs: Signing['signedAs']): Signing['signedAs'] {
+  if (signedAs !== null && !signedAs.wasIgnored) return signedAs;
+  if (ignoredKey !== undefined) return { identity: ignoredKey, count: 1, wasIgnored: true };
+  return standing === 'inactive' && keys?.identity !== signedAs?.identity ? null : signedAs;
 }
 
 /** The remaining keys attest as if nothing had happened. The loss lasts until they return or a person accepts it. */
@@ -74,14 +81,14 @@ function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode):
   const missed = missedInARow(turns);
   const othersSign = node.isRunning && missed < MISS_LIMIT[unit];
   if ((standing === 'jailed' || standing === 'slashed') && (isRemoved(signing) || othersSign)) return [standing, null];
+  if (standing === 'inactive' && signedAs?.wasIgnored && keys?.identity !== signedAs.identity)
+    return ['not_signing', `it was started with ${signedAs.identity} in its key file, but runs with another key`];
   if (hasLostKeys(signing)) {
     return [
       'not_signing',
       keys?.count ? `its key is ${keys.identity}, but it signed as ${signedAs?.identity}` : 'it has no key loaded',
     ];
   }
-  if (standing === 'inactive' && signing.ignoredKey)
-    return ['not_signing', `it was started with ${signing.ignoredKey} in its key file, but runs with another key`];
   if (standing === 'inactive') return ['inactive', null];
   if (!node.isRunning) return [standing === null ? 'unknown' : 'not_signing', 'it is not running'];
   // An Ethereum validator may still attest through a fallback, but nobody votes on a block that they do not have.

@@ -34,8 +34,8 @@ export interface Signing extends SigningFacts {
   readonly status: SigningStatus;
   /** Why it is not signing, why that is unknown, or which keys are missing. */
   readonly cause: string | null;
-  /** The keys with which it was last seen signing; null if it never was. */
-  readonly signedAs: SigningKeys | null;
+  /** The keys with which it was last seen signing, or else one that it was given and has ignored; null if neither. */
+  readonly signedAs: (SigningKeys & { readonly wasIgnored?: true }) | null;
   /** How many keys it signed with before it lost some, and the turn at which that was first seen. */
   readonly keyLoss?: { readonly before: number; readonly turn: number };
 }
