@@ -1,5 +1,4 @@
-import { promoteStandby } from '../run/fail-over.ts';
-import { KEYLESS } from '../run/lose-key.ts';
+import { giveStandbyKeylessRelease, promoteKeyless, rollBackKeyless } from '../run/lose-key.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
 /**
@@ -15,18 +14,14 @@ export const disturbance: Disturbance = {
   async begin(run) {
     const { runtime, host } = run.fleet;
     const ends = ['validator', 'standby'].map((name) => run.declare('impaired', name));
-    await run.must(...(await run.release(KEYLESS, 'loses-key')), '--node', 'standby');
+    await giveStandbyKeylessRelease(run);
     await host('validator').sh(runtime.stop);
     const endStop = run.declare('stopped', 'validator');
-    await promoteStandby(run);
-    await run.sees(60, ({ said }) =>
-      said?.incidents.some(({ category, node }) => category === 'validator_not_signing' && node === 'standby'),
-    );
+    await promoteKeyless(run);
     endStop();
     await run.type(['hoodcloud-agent', 'start-node', 'forkd'], { host: host('validator') });
     await run.needs('the validator to sign', ({ said }) => said?.nodes.validator?.signing === 'signing');
-    run.declare('going-back', 'standby');
-    await run.type(['hoodctl', 'rollout', 'rollback', 'latest', '--reason', 'it ignores the key', '--watch']);
+    await rollBackKeyless(run);
     await run.wait(10);
     await host('standby').sh(`${runtime.stop}; ${runtime.disable}`);
     run.declare('stopped', 'standby');

@@ -80,6 +80,14 @@ export const truePages: Property = {
           : [];
       }),
   }),
+  'page-ends-with-the-process': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: (now) =>
+      Object.keys(now.sample.nodes)
+        .filter((name) => now.signers.length === 0 && !now.is('stopped', name) && !isPagedAsNotSigning(now, name))
+        .filter((name) => now.sample.said?.nodes[name]?.state !== 'unknown' && wasPagedUntilItsStop(now, name))
+        .map((name) => [name, `${name} is down with the key and nobody signs, and its page has closed`]),
+  }),
   'page-outlasts-failover': whileHeard({
     seconds: NOTICE_SECONDS,
     find: ({ sample: { said, nodes }, signers }) => {
@@ -147,6 +155,20 @@ export const truePages: Property = {
     },
   }),
 };
+
+function isPagedAsNotSigning({ sample }: Instant, name: string): boolean {
+  return (sample.said?.incidents ?? []).some((one) => one.category === 'validator_not_signing' && one.node === name);
+}
+
+/** The node is down, and last ran beside the validator's key without loading it. */
+function wasPagedUntilItsStop(now: Instant, name: string): boolean {
+  const { validatorKey } = now.history;
+  const { process, keyFile } = now.sample.nodes[name] ?? {};
+  if (process || !keyFile?.startsWith(validatorKey)) return false;
+  let then: Instant | undefined = now;
+  while (then?.signers.length === 0 && !then.sample.nodes[name]?.loadedKey) then = then.previous;
+  return then?.signers.length === 0 && isPagedAsNotSigning(then, name);
+}
 
 function hasRunSinceFailover({ history: { samples, validatorKey } }: Instant, node: string): boolean {
   const failover = samples.findIndex(({ nodes }) =>

@@ -1,7 +1,7 @@
 import { promoteStandby, retireValidator } from './fail-over.ts';
 import type { Run } from './run.ts';
 
-export const KEYLESS = 'v1.0.3';
+const KEYLESS = 'v1.0.3';
 
 /**
  * A release leaves the validator running without its key while the server is away, and the standby takes over. The
@@ -31,4 +31,22 @@ export async function failOverAfterLostKey(run: Run, heardFirst: 'validator' | '
   await retireValidator(run, `${runtime.stop}; ${runtime.disable}`);
   for (const end of ends) end();
   return undefined;
+}
+
+/** Its check passes, because the standby has no validator's key to lose yet. */
+export async function giveStandbyKeylessRelease(run: Run): Promise<void> {
+  await run.must(...(await run.release(KEYLESS, 'loses-key')), '--node', 'standby');
+}
+
+/** Fails over to that release, and waits for the page that says so. */
+export async function promoteKeyless(run: Run): Promise<void> {
+  await promoteStandby(run);
+  await run.sees(60, ({ said }) =>
+    said?.incidents.some(({ category, node }) => category === 'validator_not_signing' && node === 'standby'),
+  );
+}
+
+export async function rollBackKeyless(run: Run): Promise<void> {
+  run.declare('going-back', 'standby');
+  await run.type(['hoodctl', 'rollout', 'rollback', 'latest', '--reason', 'it ignores the key', '--watch']);
 }

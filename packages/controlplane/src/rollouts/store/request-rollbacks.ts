@@ -23,6 +23,8 @@ export async function requestRollbacks(
   rollout: RolloutRow,
   directions: readonly RolloutDirection[],
 ): Promise<void> {
+  // An agent that returns too late undoes its upgrade, and the row does not show that.
+  const isStuck = sql`${hasFailedWithRelease('later')} and later.status_reason <> 'agent_unreachable'`;
   await sql`
     update rollout_nodes as mine
        set requested_attempt = attempt_count + 1, attempt_direction = 'rollback', offered_at = null, updated_at = now()
@@ -32,11 +34,7 @@ export async function requestRollbacks(
                         where r.group_id = ${rollout.group_id} and r.component_index > ${rollout.component_index}
                           and r.leader_id is null and r.direction = 'rollback' and later.node_id = mine.node_id
                           and (later.status in ('succeeded', 'in_progress', 'validating')
-                               or later.status_reason = 'outcome_unknown'
-                               -- An agent that returns too late undoes its upgrade, and the row does not show that.
-                               or ${hasFailedWithRelease('later')} and later.status_reason <> 'agent_unreachable'))`.execute(
-    tx,
-  );
+                               or later.status_reason = 'outcome_unknown' or ${isStuck}))`.execute(tx);
 }
 
 /** Records, by row id, whether the next rollback attempt restores the node's checkpoint. */
