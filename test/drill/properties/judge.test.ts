@@ -86,16 +86,6 @@ const PLANTED = [
   ['called-signing', chain({ votes: 'x'.repeat(20) })],
   ['called-not-signing', said({ validatorsNotSigning: 1 }), {}, span('blind')],
   ['wrong-version', shownAs({ version: 'v1.0.0' })],
-  [
-    'page-ends-with-the-process',
-    (sample) => {
-      Object.assign(sample.nodes.validator, DOWN);
-      rpc({ keyFile: 'AA 1', ...(sample.at > 30 && DOWN) })(sample);
-      if (sample.at <= 30) said({ incidents: [{ ...INCIDENT, category: 'validator_not_signing' }] })(sample);
-    },
-    {},
-    span('stopped'),
-  ],
   ['called-rolled-back', rollout({ status: 'rolled_back' })],
   ['passed-a-bad-release', (sample) => rpc({ process: `${Math.floor(sample.at / 40)}` })(sample), BAD],
   [
@@ -140,6 +130,16 @@ const PLANTED = [
   [
     'page-hides-the-last-signer',
     (sample) => Object.assign(sample.nodes.validator, DOWN) && pagedWithKey('rpc is not signing.')(sample),
+  ],
+  [
+    'page-ends-with-the-process',
+    (sample) => {
+      Object.assign(sample.nodes.validator, DOWN);
+      rpc({ keyFile: 'AA 1', ...(sample.at > 30 && DOWN) })(sample);
+      if (sample.at <= 30) said({ incidents: [{ ...INCIDENT, category: 'validator_not_signing' }] })(sample);
+    },
+    {},
+    span('stopped'),
   ],
   ['page-outlasts-failover', pagedWithKey('validator has taken over its key.')],
   [
