@@ -55,8 +55,7 @@ async function newestRollout(api: Api): Promise<RolloutSaid | null> {
     nodes: Object.fromEntries(rows.map((row) => [row.node_name, shownStatus(row)])),
     readyForFork: fork?.nodes.filter(({ ready }) => ready).map(({ node_name }) => node_name) ?? [],
     unharmed: rows
-      .filter(({ left_stopped }) => left_stopped)
-      .filter((row) => row.downtime_ms === 0 || countsNoMiss(row))
+      .filter((row) => row.downtime_ms === 0 || (row.left_stopped && countsNoMiss(row)))
       .map(({ node_name }) => node_name),
     missedNothing: rows.filter(hasMissedNothing).map(({ node_name }) => node_name),
   };

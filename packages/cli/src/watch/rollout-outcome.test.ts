@@ -43,6 +43,8 @@ it('totals what the attempts cost, unless a node may still be down', () => {
   const uncounted = { ...done, missed: { ...missed, count: 0, at_least: true } };
   expect(costText([uncounted])).toMatch(/ Missed blocks are not counted yet; see hoodctl rollout nodes\.$/);
   expect(costText([done, rolloutNodeView({ status: 'failed', upgrade_phase: 'FAILED_ROLLBACK' })])).toBe('');
+  expect(costText([done, { ...done, downtime_ms: null }])).toBe('');
+  expect(costText([done, { ...done, downtime_ms: null, left_stopped: true }])).toContain('0.7 s');
 });
 
 it('a rollback that may have left a node on the new version is no success', () => {

@@ -74,13 +74,11 @@ export function afterCheckText(nodes: readonly RolloutNodeView[], now: Date): st
   return ` The nodes are watched for ${renderDuration(minutes * 60_000)} more; a failure opens an incident.`;
 }
 
-/** What the nodes' latest attempts cost, undone ones included; empty if no node was stopped. */
+/** What the nodes' latest attempts cost, undone ones included; empty if no node was stopped or no figure would be true. */
 export function costText(nodes: readonly RolloutNodeView[]): string {
   const stopped = nodes.filter(({ downtime_ms, status }) => downtime_ms || status === 'failed');
   const longest = stopped.reduce((most, node) => Math.max(most, node.downtime_ms ?? 0), 0);
-  // A node that was not restored may still be down, so no figure would be true.
-  if (longest === 0 || stopped.some((node) => node.status === 'failed' && node.upgrade_phase !== 'ROLLED_BACK'))
-    return '';
+  if (longest === 0 || nodes.some(hasUnknownDowntime)) return '';
   const counted = stopped.flatMap(({ missed }) => missed ?? []);
   // The new release may have run for most of that time.
   const wasUndone = stopped.some(({ status, downtime_ms }) => status === 'failed' && downtime_ms === longest);
@@ -92,4 +90,10 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
   // The last node's count arrives a few seconds after the rollout's end.
   if (isPartial && count === 0) return `${time} Missed ${unit}s are not counted yet; see hoodctl rollout nodes.`;
   return `${time} Missed in total: ${missedText({ unit, count, at_least: isPartial })}.`;
+}
+
+/** A node that was not restored may still be down, and one that was not measured may have been down the longest. */
+function hasUnknownDowntime({ status, upgrade_phase, downtime_ms, left_stopped }: RolloutNodeView): boolean {
+  if (status === 'failed') return upgrade_phase !== 'ROLLED_BACK';
+  return status === 'succeeded' && downtime_ms === null && !left_stopped;
 }

@@ -80,7 +80,7 @@ it('takes many nodes through every step in the statements of one, each with its 
   expect(rows).toEqual(
     refs.map(({ nodeId }, index) => ({
       ...{ node_id: nodeId, status: 'succeeded', state: 'syncing' },
-      ...(index === 3 ? { left_stopped: true, downtime_ms: null } : { left_stopped: false, downtime_ms: index }),
+      ...{ left_stopped: index === 3, downtime_ms: index === 0 || index === 3 ? null : index },
       ...{ installed_checksum: digest(index), config_hashes: { [`/etc/${index}`]: digest(index) } },
       expected_checksum: index === 3 ? null : digest(index),
     })),

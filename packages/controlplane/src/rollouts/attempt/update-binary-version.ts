@@ -75,7 +75,8 @@ async function recordResults(tx: Db, rollout: RolloutRow, answered: readonly Ans
     installed_checksum: ofEach((result) => result.installedChecksum || null),
     running_checksum: ofEach((result) => result.runningChecksum || null),
     left_stopped: sql<boolean>`${ofEach((result) => result.leftStopped)}::boolean`,
-    downtime_ms: sql<number>`${ofEach((result) => (result.leftStopped ? null : result.downtimeMs))}::bigint`,
+    // An agent reports 0 if it has no process to measure to, as after a power cut.
+    downtime_ms: sql<number>`${ofEach((result) => (result.leftStopped ? null : result.downtimeMs || null))}::bigint`,
   };
   await transitionRolloutNodes(
     tx,
