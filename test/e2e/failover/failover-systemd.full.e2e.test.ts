@@ -66,10 +66,10 @@ describe.skipIf(!hostsAvailable())('a validator under systemd that has failed ov
     const { a, b, other, plane } = pair;
     await b.host.must('rm', '-r', `${home}/data`);
     await other.host.must('systemctl', 'stop', unit);
-    execFileSync('cp', ['-r', `${other.host.root}${home}/data`, `${b.host.root}${home}`]);
+    execFileSync('cp', ['-r', `${other.host.root}${home}/data`, `${b.host.root}${home}/restored`]);
     await other.host.must('systemctl', 'start', unit);
-    // As from state sync, which leaves no plan file.
-    await b.host.sh(`rm ${FORKD_ON_HOST.planFile}; chown -R forkd: ${home}/data`);
+    // As from state sync, which leaves no plan file. An agent that saw one would swap without the retry.
+    await b.host.sh(`cd ${home} && rm restored/upgrade-info.json && chown -R forkd: restored && mv restored data`);
     await plane.hoodctl.does('rollout', 'retry', fork.id, b.host.name);
     await untilCrossedLate(pair, fork, b);
     failover = await Failover.perform(pair, a, b);
