@@ -56,10 +56,11 @@ describe.skipIf(!hostsAvailable())('the contract of a runtime adapter, kept by t
     }
   }
 
-  async function offer(behaviour: ArtifactBehaviour) {
+  /** Each case has its own repository, because a push hides that repository's shared layer for a moment. */
+  async function offer(repository: string, behaviour: ArtifactBehaviour) {
     const Env = ['PATH=/bin', `BEHAVIOUR=${behaviour}`, `RELEASE=${randomUUID()}`, 'MAY_STOP=/data/may-stop'];
     const config = { Cmd: ['/bin/sh', '-c', TEST_NODE_SCRIPT], Env };
-    const url = await cluster.registry.push('node:latest', { ...serviceImage({ version: 'base' }), config });
+    const url = await cluster.registry.push(`${repository}:latest`, { ...serviceImage({ version: 'base' }), config });
     return { name: 'node', url, checksum: url.split('@')[1], member: null };
   }
 
@@ -68,7 +69,7 @@ describe.skipIf(!hostsAvailable())('the contract of a runtime adapter, kept by t
     const name = `node${services++}`;
     const place = { statefulSet: name, pod: `${name}-0`, container: 'node', otherClients: [] };
     const volume = await cluster.addVolume(name, { name: `data-${place.pod}` });
-    const installed = await offer('runs');
+    const installed = await offer(name, 'runs');
     const mark = `SERVICE=${randomUUID()}`;
     const container = { env: [{ name: 'SERVICE', value: mark.split('=')[1] }] };
     await cluster.apply(
@@ -89,7 +90,7 @@ describe.skipIf(!hostsAvailable())('the contract of a runtime adapter, kept by t
     return {
       adapter,
       installedChecksum: installed.checksum,
-      offer,
+      offer: (behaviour) => offer(name, behaviour),
       backupDir: join(state, 'backup'),
       damageBackup: async (backupDir) => writeFileSync(join(backupDir, 'pod-image.json'), 'damaged'),
       livePids: async () => mainProcesses(mark).map(({ containerId }) => standInPid(`containerd://${containerId}`)),
