@@ -21,6 +21,8 @@ interface Past {
   readonly keyFileAtStart: string | null;
   readonly signedHeight: number;
   readonly restartedAt: number;
+  /** When it was last seen without a process. */
+  readonly downAt: number;
   /** The chain's height at the first vote since this process began; null before that. */
   readonly firstVote: number | null;
   readonly wasCalledReady: boolean;
@@ -35,6 +37,7 @@ const NO_PAST: Past = {
   keyFileAtStart: null,
   signedHeight: 0,
   restartedAt: Number.NEGATIVE_INFINITY,
+  downAt: Number.NEGATIVE_INFINITY,
   firstVote: null,
   wasCalledReady: false,
   ranUnharmed: false,
@@ -142,6 +145,7 @@ export class Instant {
       keyFileAtStart: hasRestarted ? node.keyFile : (past.keyFileAtStart ?? node.keyFile),
       signedHeight: Math.max(node.signedHeight ?? 0, past.signedHeight),
       restartedAt: !isSameRelease ? NO_PAST.restartedAt : hasRestarted ? at : past.restartedAt,
+      downAt: node.process === null ? at : past.downAt,
       firstVote: hasRestarted
         ? null
         : (past.firstVote ?? (this.sample.votes.endsWith('.') ? this.sample.height : null)),

@@ -348,6 +348,18 @@ describe('the properties', () => {
     expect(faultsOf(history).includes('false-success')).toBe(isFault);
   });
 
+  it.each([
+    [56, 60, false],
+    [64, 60, false],
+    [46, 60, true],
+    [90, 80, true],
+  ])('count a slow start, asked for at 44 s, from its process at %i s (exit at %i s)', (runsAt, at, isFault) => {
+    const upgrade = command({ at, exitCode: 0, goal: { nodes: ['rpc'], state: { release: 'v1.0.2' } } });
+    const change = (sample) => sample.at < runsAt && rpc(DOWN)(sample);
+    const history = historyWith(change, { ...upgrade, ...span('stopped', 'rpc', 44) });
+    expect(faultsOf(history).includes('false-success')).toBe(isFault);
+  });
+
   it('want a page also for two signers that were brief', () => {
     const brief = (sample) => sample.at < 30 && rpc({ loadedKey: 'AA' })(sample);
     expect(faultsOf(historyWith(brief, span('second-signer')))).toContain('no-page-for-two-signers');

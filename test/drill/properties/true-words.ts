@@ -199,13 +199,19 @@ function hasEverHalted(now: Instant): boolean {
   return false;
 }
 
+/** `start-node` first asks the server about the key, so the process may begin long after the person has typed it. */
+function isStoppedOrJustStarted(now: Instant, name: string): boolean {
+  const hasJustBegun = now.sample.at - now.past(name).downAt <= 10;
+  return now.is('stopped', name, hasJustBegun ? 30 : 10);
+}
+
 /** A node that is not running is judged by the release that it last ran, unless it was stopped or has been replaced. */
 function shortOf(now: Instant, { nodes, state }: Goal): string[] {
   return nodes.filter((name) => {
     const node = now.sample.nodes[name];
     if (node === undefined) return false;
     const isReplaced = now.signers.length > 0 && now.past(name).keyFile?.startsWith(now.history.validatorKey);
-    if ((node.process === null && isReplaced) || now.is('stopped', name, 10)) return false;
+    if ((node.process === null && isReplaced) || isStoppedOrJustStarted(now, name)) return false;
     const seen = { ...node, release: node.release ?? now.past(name).release };
     return Object.entries(state).some(([field, wanted]) => seen[field as keyof NodeTruth] !== wanted);
   });
