@@ -5,7 +5,7 @@ import { ArtifactKind, CommandType, Operation, Outcome } from '@hoodcloud/contra
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { pino } from 'pino';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { type AgentConfig, parseAgentConfig } from '../config/agent-config.ts';
 import { checksumOf } from '../host/file-hash.ts';
 import { loadCredential } from '../state/agent-credential.ts';
@@ -103,6 +103,20 @@ it('joins once with a token, keeps its credential private, and leaves', async ()
     code: 'join_refused',
     message: expect.stringContaining('used already'),
   });
+});
+
+it.each([
+  ['is killed', 'kill -9 $$'],
+  ['does not answer', 'exec sleep 60'],
+])('starts although the lookup of the package for a warning %s', async (_, script) => {
+  await writeWithFolders(join(folder, 'tools', 'dpkg-query'), `#!/bin/sh\n${script}\n`, 0o755);
+  vi.stubEnv('PATH', `${join(folder, 'tools')}:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await joinHost(config, 'good-token', () => undefined);
+  const lines: string[] = [];
+  running = runAgent(config, pino({}, { write: (line) => lines.push(line) }), ending.signal);
+  await Promise.race([running, vi.waitUntil(() => gateway.all('heartbeat').length > 0, 80_000)]);
+  expect(lines.join()).toContain('could not find out whether');
 });
 
 it('does not run on a host that has not joined', async () => {

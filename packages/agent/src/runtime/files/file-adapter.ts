@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { describeError } from '../../errors/agent-error.ts';
 import { attributesOf, removeDurably } from '../../host/atomic-file.ts';
 import type { ReserveBuilder } from '../../host/disk-reserve.ts';
 import { fingerprintOf, pathsBelow } from '../../host/file-hash.ts';
@@ -82,9 +83,12 @@ export abstract class FileAdapter extends ConfigFileAdapter {
 
   override async warnings(): Promise<readonly string[]> {
     const path = resolveLinks(this.#settings.installPath);
-    const owner = await packageOf(path);
-    const sentence = `${path} belongs to the package ${owner}: the next upgrade of that package overwrites it`;
-    return [...(owner === null ? [] : [sentence]), ...(await this.#cosmovisorWarnings())];
+    // The agent asks at its start, which a slow lookup must not prevent: an armed node needs it at the fork.
+    const ofPackage = await packageOf(path).then(
+      (owner) => owner && `${path} belongs to the package ${owner}: the next upgrade of that package overwrites it`,
+      (error: unknown) => `could not find out whether ${path} belongs to a package: ${describeError(error).message}`,
+    );
+    return [...(ofPackage ? [ofPackage] : []), ...(await this.#cosmovisorWarnings())];
   }
 
   async #cosmovisorWarnings(): Promise<string[]> {
