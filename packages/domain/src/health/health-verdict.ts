@@ -23,7 +23,14 @@ import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
 import { besideStoppedNode, readingsOfCheck, sinceStopByHand, workedUntilStopped } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
-import { fallsBehind, lostGround, missesMore, type Suspicion, silencesValidator } from './worse-than-others.ts';
+import {
+  fallsBehind,
+  fallsBehindByAge,
+  lostGround,
+  missesMore,
+  type Suspicion,
+  silencesValidator,
+} from './worse-than-others.ts';
 
 export { DEFAULT_HEALTH_POLICY, type HealthInput, type HealthPolicy, type HealthReading } from './health-input.ts';
 
@@ -251,7 +258,8 @@ function byComparison(answered: readonly HealthReading[], input: HealthInput): H
   const own = suspicions(answered, input);
   const certain = own.filter(({ isCertain }) => isCertain);
   // A node that says it is syncing may have other work to finish first, which an undo would not spare it.
-  const kind = answered.at(-1)?.syncStatus === 'syncing' ? 'stalled' : 'failed';
+  const isSyncing = answered.at(-1)?.syncStatus === 'syncing';
+  const kind = isSyncing || certain.every(({ lacksWitness }) => lacksWitness) ? 'stalled' : 'failed';
   if (certain.length > 0) return { kind, reasons: certain.map((one) => one.reason) };
   // At a fork, a validator that was not upgraded stops for that reason.
   const silenced = policy.kind === 'fork' ? null : silencesValidator(answered, input);
@@ -282,6 +290,7 @@ function whileUnclear(
 }
 
 function suspicions(answered: readonly HealthReading[], input: HealthInput): Suspicion[] {
-  const ofLag = fallsBehind(answered, input) ?? lostGround(answered, input);
-  return [missesMore(answered, input), ofLag].filter((one) => one !== null);
+  const ofLag = [fallsBehind, fallsBehindByAge, lostGround].flatMap((rule) => rule(answered, input) ?? []);
+  const clearest = ofLag.find(({ isCertain }) => isCertain) ?? ofLag[0] ?? null;
+  return [missesMore(answered, input), clearest].filter((one) => one !== null);
 }

@@ -73,6 +73,48 @@ describe('a node that loses ground until its chain halts', () => {
   });
 });
 
+describe('a node with no faster one beside it', () => {
+  /** The agent reports the age of the newest block only above 20 s. */
+  const aged = (height, seconds) => ({ height, ...(seconds > 20 && { headDelayMs: Math.round(seconds) * 1000 }) });
+  const behindBy = (secondsAt, blockSeconds, policy = {}, reading = {}) => {
+    const readingAt = (at) => {
+      const blocks = Math.floor((at - secondsAt(at)) / blockSeconds);
+      return aged(1_000 + blocks, at - blocks * blockSeconds);
+    };
+    return check({ after: { reading, readingAt }, blockSeconds, others: 'upgraded', policy });
+  };
+  const cases = [1, 2.5, 6].flatMap((blockSeconds) =>
+    ['fork', 'none'].flatMap((kind) => ['synced', 'syncing'].map((syncStatus) => [blockSeconds, kind, syncStatus])),
+  );
+
+  test.each(cases)('stalls if its blocks of %s s get ever older (%s, %s)', (blockSeconds, kind, syncStatus) => {
+    const checked = behindBy((at) => 12 + 0.4 * at, blockSeconds, { kind }, { syncStatus });
+    expect(outcome(checked)).toBe('stalled falls_behind');
+    expect(checked.stalledAt).toBeLessThan(150);
+  });
+
+  test.each([
+    ['closes in', (at) => Math.max(0, 200 - at / 2)],
+    ['stays far behind', () => 40],
+  ])('passes after its health wait if it %s', (_, secondsAt) => {
+    expect(behindBy(secondsAt, 2, { kind: 'fork' })).toMatchObject({ at: 61, verdict: { kind: 'healthy' } });
+  });
+
+  test('passes by itself once it keeps pace', () => {
+    expect(outcome(behindBy((at) => Math.min(at / 2, Math.max(0, 300 - at)), 2))).toBe('healthy');
+  });
+
+  test.each([8, 11, 13, 14, 16, 18, 20, 24, 28])('passes on a chain that limps at %s s a block', (seconds) => {
+    for (let phase = 0; phase < seconds; phase += 1) {
+      // A block carries the time of the one before it.
+      const readingAt = (at) => aged(1_000 + Math.floor((at + phase) / seconds), seconds + ((at + phase) % seconds));
+      const checked = check({ after: { readingAt }, blockSeconds: 1, others: 'upgraded', policy: { kind: 'fork' } });
+      expect(checked).toMatchObject({ stalledAt: null, verdict: { kind: 'healthy' } });
+      expect(checked.at).toBeLessThan(120);
+    }
+  });
+});
+
 describe('a node that says that it is syncing', () => {
   const behindBy = (secondsAt, policy = {}) => {
     const readingAt = (at) => ({ syncStatus: 'syncing', height: 1_000 + Math.floor(at - secondsAt(at)) });

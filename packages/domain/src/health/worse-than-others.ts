@@ -16,6 +16,8 @@ export interface Suspicion {
   readonly reason: Reason;
   /** False while more time may show that it is nothing. */
   readonly isCertain: boolean;
+  /** No other node shows that the release is the cause, so nothing is undone for it. */
+  readonly lacksWitness?: boolean;
 }
 
 /** Whether a validator misses a greater share of its turns. What it missed before it was at the head does not count. */
@@ -84,9 +86,7 @@ export function lostGround(
   if (!intervalMs || !baseline?.synced) return null;
   const isNotable = (blocks: number): boolean => blocks > NOTABLE_LAG.blocks && blocks * intervalMs >= NOTABLE_LAG.ms;
   const isSlow = (one: HealthReading): boolean => {
-    const [first, middle] = [SLOW_MS, SLOW_MS / 2].map((ms) =>
-      answered.findLast(({ receivedAt }) => receivedAt <= one.receivedAt - ms),
-    );
+    const [first, middle] = lookBack(one, SLOW_MS, answered);
     const isApplying = heightOf(first) < heightOf(middle) && heightOf(middle) < heightOf(one);
     const usual = (one.receivedAt - (first ?? one).receivedAt) / intervalMs;
     return isApplying && isNotable(usual - (heightOf(one) - heightOf(first)));
@@ -100,11 +100,29 @@ export function lostGround(
 
 /** Whether a node keeps applying blocks, and they are ever older. That needs no other node, and after a fork there is none. */
 export function appliesOlderBlocks(last: HealthReading, earlier: readonly HealthReading[]): boolean {
-  const [first, middle] = [STALL_TOLERANCE_MS, STALL_TOLERANCE_MS / 2].map((ms) =>
-    earlier.findLast(({ receivedAt }) => receivedAt <= last.receivedAt - ms),
-  );
+  const [first, middle] = lookBack(last, STALL_TOLERANCE_MS, earlier);
   const lostMs = (last.headDelayMs ?? 0) - (first?.headDelayMs ?? Number.POSITIVE_INFINITY);
   return heightOf(first) < heightOf(middle) && heightOf(middle) < heightOf(last) && lostMs >= NOTABLE_LAG.ms;
+}
+
+/** Whether a node that was synced applies old blocks and has not shown that it keeps pace. */
+export function fallsBehindByAge(answered: readonly HealthReading[], input: HealthInput): Suspicion | null {
+  const last = answered.at(-1);
+  const intervalMs = input.chain.blockIntervalMs ?? input.baseline?.blockIntervalMs;
+  if (!last?.headDelayMs || !intervalMs || !input.baseline?.synced) return null;
+  const [first, middle = answered[0]] = lookBack(last, STALL_TOLERANCE_MS, answered);
+  const keepsPace = last.headDelayMs - (first?.headDelayMs ?? 0) < NOTABLE_LAG.ms / 2;
+  if (keepsPace || !(heightOf(middle) < heightOf(last))) return null;
+  const lag = Math.round(last.headDelayMs / intervalMs);
+  // On a chain that limps, the age rises and falls with each block, so it does not rise twice in a row.
+  const isWidening = first !== undefined && [first, last].every((one) => appliesOlderBlocks(one, answered));
+  const isCertain = isWidening && isLagging(lag, intervalMs);
+  return { reason: isCertain ? reason('falls_behind', { lag }) : reason('lost_ground'), isCertain, lacksWitness: true };
+}
+
+/** The readings from that long before one, and from half as long before it. */
+function lookBack(from: HealthReading, ms: number, readings: readonly HealthReading[]): (HealthReading | undefined)[] {
+  return [ms, ms / 2].map((ago) => readings.findLast(({ receivedAt }) => receivedAt <= from.receivedAt - ago));
 }
 
 function heightOf(one?: HealthReading): number {
