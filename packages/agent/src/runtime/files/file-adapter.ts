@@ -86,7 +86,8 @@ export abstract class FileAdapter extends ConfigFileAdapter {
     // The agent asks at its start, which a slow lookup must not prevent: an armed node needs it at the fork.
     const ofPackage = await packageOf(path).then(
       (owner) => owner && `${path} belongs to the package ${owner}: the next upgrade of that package overwrites it`,
-      (error: unknown) => `could not find out whether ${path} belongs to a package: ${describeError(error).message}`,
+      (error: unknown) =>
+        `could not find out whether ${path} belongs to a package (dpkg-query): ${describeError(error).message}`,
     );
     return [...(ofPackage ? [ofPackage] : []), ...(await this.#cosmovisorWarnings())];
   }
