@@ -148,6 +148,7 @@ create table chain_heights (
   grew_at timestamp with time zone not null,
   block_interval_ms double precision,
   confirmed boolean,
+  blocks_measured integer,
   constraint chain_heights_pkey PRIMARY KEY (chain_profile_id)
 );
 

@@ -48,6 +48,22 @@ it('a lone node that applies old blocks is behind, but not one whose chain stand
   expect(conditionTexts(await node.report(old))).toEqual([expect.stringContaining('No new block')]);
 });
 
+it('a slow first block does not hide for long how far behind a lone node is', async () => {
+  const node = await reportingNode(fixture, { chain: 'young' });
+  const chain = fixture.db.updateTable('chain_heights').where('chain_profile_id', '=', 'young');
+  await node.report({ metrics: metricsOf({ height: 100 }) });
+  for (const [height, seconds] of [
+    [101, 10],
+    [121, 40],
+    [141, 40],
+  ]) {
+    await chain.set({ grew_at: new Date(Date.now() - seconds * 1000) }).execute();
+    await node.report({ metrics: metricsOf({ height }) });
+  }
+  const old = { ...signs('', { standing: 'inactive', headDelaySeconds: 50 }), metrics: metricsOf({ height: 141 }) };
+  expect(conditionTexts(await node.report(old))).toEqual([expect.stringMatching(/\d+ blocks behind/)]);
+});
+
 it('no screen calls a silent node healthy while its state is yet to follow', async () => {
   const node = await reportingNode(fixture);
   await node.report({});

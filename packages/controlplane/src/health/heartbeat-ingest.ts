@@ -3,7 +3,7 @@ import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contract
 import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import {
   advanceChainHeight,
-  blockIntervalAfter,
+  blockRateAfter,
   isStalled,
   type NodeHeight,
   standsStill,
@@ -93,7 +93,7 @@ interface ReadHeartbeat {
 /** Two heartbeats without a block. A validator cannot wait for the longest normal pause, because it may be jailed by then. */
 const CUT_OFF_MS = 15_000;
 
-const NO_HEIGHT: ChainPace = { bestHeight: null, grewAt: null, blockIntervalMs: null };
+const NO_HEIGHT: ChainPace = { bestHeight: null, grewAt: null, blockIntervalMs: null, blocksMeasured: null };
 
 /** Evaluates one heartbeat and applies it to its node. */
 function readOne(heartbeat: ReceivedHeartbeat, nodes: ReadonlyMap<string, NodeRow>, chains: Chains): ReadHeartbeat {
@@ -148,8 +148,7 @@ async function advanceHeights(
     if (agreed === null) continue;
     const grown = advanceChainHeight(before, agreed.height, now);
     if (grown === before) continue;
-    const blockIntervalMs = blockIntervalAfter(before.blockIntervalMs, before, grown);
-    heights.set(chain, { ...grown, blockIntervalMs, isConfirmed: agreed.isConfirmed });
+    heights.set(chain, { ...grown, ...blockRateAfter(before, grown), isConfirmed: agreed.isConfirmed });
   }
 }
 

@@ -1,4 +1,4 @@
-import type { ChainHeight } from '@hoodcloud/domain/health/chain-height';
+import type { BlockRate, ChainHeight } from '@hoodcloud/domain/health/chain-height';
 import type { HeightWitness, Sighting } from '@hoodcloud/domain/health/height-witnesses';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
 import { sql } from 'kysely';
@@ -91,18 +91,16 @@ export async function lockNodesOfSessions(tx: Db, sessionIds: readonly string[])
   return new Map(rows.map((row) => [row.session_id, new NodeRow(row)]));
 }
 
-/** A chain's best height and the average time between its blocks, in milliseconds; null: not known yet. */
-export interface ChainPace extends ChainHeight {
-  readonly blockIntervalMs: number | null;
+export interface ChainPace extends ChainHeight, BlockRate {
   /** Present once the height has grown in this batch. */
   readonly isConfirmed?: boolean;
 }
 
 /** Locks and returns the best heights of these chains, in id order. Chains without a reported height are absent. */
 export async function lockChainHeights(tx: Db, chainIds: readonly string[]): Promise<Map<string, ChainPace>> {
-  const { rows } = await sql<{ id: string; bestHeight: number; grewAt: number; blockIntervalMs: number | null }>`
+  const { rows } = await sql<ChainPace & { id: string }>`
     select chain_profile_id as id, best_height as "bestHeight", extract(epoch from grew_at)::float8 * 1000 as "grewAt",
-           block_interval_ms as "blockIntervalMs"
+           block_interval_ms as "blockIntervalMs", blocks_measured as "blocksMeasured"
       from chain_heights where chain_profile_id = any(${chainIds}) order by 1 for no key update`.execute(tx);
   return new Map(rows.map(({ id, ...row }) => [id, row]));
 }
@@ -136,17 +134,18 @@ export async function writeChainHeights(tx: Db, heights: ReadonlyMap<string, Cha
       best_height: row.bestHeight,
       grew_at: row.grewAt,
       block_interval_ms: row.blockIntervalMs,
+      blocks_measured: row.blocksMeasured,
       confirmed: row.isConfirmed,
     }));
   if (rows.length === 0) return;
   await sql`
-    insert into chain_heights (chain_profile_id, best_height, grew_at, block_interval_ms, confirmed)
-    select h.id, h.best_height, to_timestamp(h.grew_at / 1000), h.block_interval_ms, h.confirmed
+    insert into chain_heights (chain_profile_id, best_height, grew_at, block_interval_ms, blocks_measured, confirmed)
+    select h.id, h.best_height, to_timestamp(h.grew_at / 1000), h.block_interval_ms, h.blocks_measured, h.confirmed
       from jsonb_to_recordset(${storableJson(rows)}::jsonb)
-           as h(id text, best_height bigint, grew_at float8, block_interval_ms float8, confirmed boolean)
+           as h(id text, best_height bigint, grew_at float8, block_interval_ms float8, blocks_measured integer, confirmed boolean)
      order by 1
     on conflict (chain_profile_id) do update
        set best_height = excluded.best_height, grew_at = excluded.grew_at, block_interval_ms = excluded.block_interval_ms,
-           confirmed = excluded.confirmed
+           blocks_measured = excluded.blocks_measured, confirmed = excluded.confirmed
      where chain_heights.best_height < excluded.best_height`.execute(tx);
 }

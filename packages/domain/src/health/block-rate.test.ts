@@ -1,8 +1,21 @@
 import { expect, test } from 'vitest';
 import { aChain } from '../testing/snapshot-builder.ts';
-import { blockIntervalAfter, expectedAt } from './chain-height.ts';
+import { blockRateAfter, expectedAt } from './chain-height.ts';
 
 const at = (bestHeight: number | null, grewAt: number | null) => ({ bestHeight, grewAt });
+/** For an average that an earlier release has left, which counts as settled. */
+const blockIntervalAfter = (blockIntervalMs, before, after) =>
+  blockRateAfter({ ...before, blockIntervalMs, blocksMeasured: null }, after).blockIntervalMs;
+
+test.each([50, 1_000, 5_000, 20_000])('a first interval of %s ms is outweighed within a hundred blocks', (firstMs) => {
+  let chain = { ...at(0, 0), blockIntervalMs: null, blocksMeasured: null };
+  for (let height = 1; height <= 101; height += 2) {
+    const grown = at(height, firstMs + (height - 1) * 2_500);
+    chain = { ...grown, ...blockRateAfter(chain, grown) };
+  }
+  expect(Math.abs(chain.blockIntervalMs - 2_500)).toBeLessThan(200);
+  expect(chain.blocksMeasured).toBe(100);
+});
 
 test('the first growth that is seen is the rate', () => {
   expect(blockIntervalAfter(null, at(10, 0), at(20, 60_000))).toBe(6_000);

@@ -71,26 +71,31 @@ export function standsStill({ height, grewAt }: NodeHeight, maxBlockIntervalMs: 
   return height !== null && grewAt !== null && maxBlockIntervalMs !== null && now - grewAt > maxBlockIntervalMs;
 }
 
-/** The weight of one block in the moving average, so that roughly the last hundred blocks count. */
-const SHARE_OF_ONE_BLOCK = 0.01;
+/** Roughly this many of the last blocks count in the moving average. */
+const BLOCKS_IN_AVERAGE = 100;
 /** One interval counts as at most this multiple of the average, so that a chain halt does not distort the rate. */
 const LONGEST_IN_AVERAGES = 10;
 
-/**
- * The average block interval after the height grew, in milliseconds; null until it has grown twice.
- * @param average the previous average
- */
-export function blockIntervalAfter(average: number | null, before: ChainHeight, after: ChainHeight): number | null {
-  if (before.bestHeight === null || after.bestHeight === null || before.grewAt === null || after.grewAt === null) {
-    return average;
-  }
-  const blocks = after.bestHeight - before.bestHeight;
-  const ms = after.grewAt - before.grewAt;
-  if (blocks <= 0 || ms <= 0) return average;
-  const measured = ms / blocks;
-  if (average === null) return measured;
-  const share = 1 - (1 - SHARE_OF_ONE_BLOCK) ** blocks;
-  return average + share * (Math.min(measured, average * LONGEST_IN_AVERAGES) - average);
+export interface BlockRate {
+  /** The average time between blocks; null until the height has grown twice. */
+  readonly blockIntervalMs: number | null;
+  /** How many blocks it rests on, up to those that the average spans. Null if they were not counted. */
+  readonly blocksMeasured: number | null;
+}
+
+/** The rate after the height grew. The first interval is mostly that of the heartbeats, so it weighs no more than others. */
+export function blockRateAfter(before: ChainHeight & BlockRate, after: ChainHeight): BlockRate {
+  const { blockIntervalMs: average, blocksMeasured, bestHeight, grewAt } = before;
+  const blocks = bestHeight === null ? 0 : (after.bestHeight ?? 0) - bestHeight;
+  const ms = grewAt === null ? 0 : (after.grewAt ?? 0) - grewAt;
+  if (blocks <= 0 || ms <= 0) return { blockIntervalMs: average, blocksMeasured };
+  const total = blocks + (average === null ? 0 : (blocksMeasured ?? BLOCKS_IN_AVERAGE));
+  const share = Math.max(blocks / total, 1 - (1 - 1 / BLOCKS_IN_AVERAGE) ** blocks);
+  const [measured, old] = [ms / blocks, average ?? ms / blocks];
+  return {
+    blockIntervalMs: old + share * (Math.min(measured, old * LONGEST_IN_AVERAGES) - old),
+    blocksMeasured: Math.min(total, BLOCKS_IN_AVERAGE),
+  };
 }
 
 /** When the chain is expected at a height, in epoch milliseconds; null when height or rate is unknown. */

@@ -111,6 +111,7 @@ export interface ChainHeightsTable {
   grew_at: Date;
   block_interval_ms: number | null;
   confirmed: boolean | null;
+  blocks_measured: number | null;
 }
 
 export interface ChainSnapshotFilesTable {
