@@ -32,7 +32,8 @@ function worksWorse(reasons: readonly Reason[]): boolean {
 }
 
 function mustPage({ reasons, evidence }: Trouble): boolean {
-  return evidence === 'worse' || isAboutSigning(reasons);
+  // Outside a check, a node that falls behind pages too.
+  return evidence === 'worse' || isAboutSigning(reasons) || reasons.some(({ code }) => code === 'falls_behind');
 }
 
 /**

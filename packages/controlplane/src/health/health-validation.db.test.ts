@@ -187,6 +187,18 @@ it('raises upgrade_stalled when the wait is over and the node is running but has
   expect(incidents[0]?.summary).toMatch(/has neither passed nor failed its health check\. Its health is unknown/);
 });
 
+it('pages for a lone node whose blocks get ever older, because no watch follows a stalled check', async () => {
+  const { node } = await upgradedNode();
+  await fixture.beats(node, -60, -5, (at) => ({ judged: { height: 100 + at } }));
+  await fixture.beats(node, 5, 70, (at) => ({ judged: { height: 100 + at / 5, head_delay_ms: 30_000 + at * 500 } }));
+  await fixture.chainHeight(114, 70);
+  await fixture.db.updateTable('chain_heights').set({ block_interval_ms: 2_000 }).execute();
+  await validator.run(fixture.at(71));
+  expect(await incidentsOf(node.nodeId)).toMatchObject([
+    { category: 'upgrade_stalled', severity: 'critical', summary: expect.stringContaining('33 blocks behind') },
+  ]);
+});
+
 it('advises no command that a finished rollout would refuse', async () => {
   const { node, id } = await upgradedNode();
   const { rollout_id } = await fixture.validationRow(id);
