@@ -60,10 +60,10 @@ async function hasDiedOutOfReach(service: ManagedService): Promise<boolean> {
   return (await service.parts.runtime.status()).state === 'stopped';
 }
 
-/** The key that a release has cost the node, if its next start would load that again. */
+/** A key that a release has cost the node, if its next start would load that again. */
 export async function returningKey({ parts: { keys } }: ManagedService): Promise<string | undefined> {
-  const lost = keys?.lostKey?.();
-  return lost !== undefined && (await keys?.nextKeys())?.includes(lost) ? lost : undefined;
+  const lost = new Set(keys?.lostKeys?.());
+  return lost.size === 0 ? undefined : (await keys?.nextKeys())?.find((key) => lost.has(key));
 }
 
 /**

@@ -55,9 +55,11 @@ export interface KeyWatch {
    * Call it before the start, because it compares with what is known then. Null if there is nothing to look for.
    * @param confirmed the keys that the control plane has found unused
    */
-  startCheck?(confirmed?: readonly string[]): StartCheck | null;
-  /** The validator key that it should have, and that its release does not load. */
-  lostKey?(): string | undefined;
+  startCheck?(confirmed?: readonly string[], isByHand?: boolean): StartCheck | null;
+  /** Call it before an upgrade or undo starts the node. A key that is missing after any other start may be disabled. */
+  expectKeys?(): Promise<void>;
+  /** The validator keys that it should have, and that its release does not load. */
+  lostKeys?(): readonly string[];
   /** Whether it last ran without an active validator's key. Its node type does not follow a failover. */
   isStandby?(): boolean;
   /**

@@ -100,6 +100,7 @@ async function tryStart(service: ManagedService, request: StartRequest, regained
       : starting.then(onRunning).then(() => runtime.status());
   };
   while (!isAutomatic || (await mayStart(service, purpose))) {
+    if (isAutomatic) await service.parts.keys?.expectKeys?.();
     const watched = unlessForeignKey(service, await startCheckOf(service, request, regained), start, launch);
     const status = await watched.finally(async () => {
       // From here on, a service that is found stopped was stopped by somebody else.
@@ -124,7 +125,7 @@ async function startCheckOf(
   if (keys?.startCheck === undefined) return null;
   if (applies('run_intent', request.purpose)) return keys.startCheck(regained ? [regained] : undefined);
   // The control plane has confirmed only the keys that were on the disk.
-  return request.needsKeyCheck && !request.force ? keys.startCheck((await keys.nextKeys()) ?? []) : null;
+  return request.needsKeyCheck && !request.force ? keys.startCheck((await keys.nextKeys()) ?? [], true) : null;
 }
 
 async function mayStart(service: ManagedService, purpose: Purpose): Promise<boolean> {

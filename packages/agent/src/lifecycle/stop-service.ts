@@ -127,7 +127,7 @@ export async function whyStaysDown(service: ManagedService, kind: StopOccasion['
   const hasNewKey = await service.hasNewKey();
   const why = whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator, hasNewKey }) });
   // Whether that key returns shows only once the files are restored.
-  const needsKeyBack = !canAsk && service.parts.keys?.lostKey?.() !== undefined;
+  const needsKeyBack = !canAsk && Boolean(service.parts.keys?.lostKeys?.().length);
   return why ?? (needsKeyBack ? whyDown({ state: 'unconfirmed', detail: LOST_KEY }) : null);
 }
 

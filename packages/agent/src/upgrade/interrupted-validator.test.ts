@@ -111,7 +111,7 @@ describe('an undo that gives a validator back the key which its release had lost
     const allowed = [];
     agent.keys = {
       ...{ follow: async () => undefined, newKey: async () => null },
-      ...{ lostKey: () => 'AA', nextKeys: async () => [onDisk] },
+      ...{ lostKeys: () => ['AA'], nextKeys: async () => [onDisk] },
       startCheck: (confirmed = []) => void allowed.push(...confirmed),
     };
     answer(agent, rules);
@@ -131,7 +131,7 @@ describe('an undo that gives a validator back the key which its release had lost
     const { agent } = await validator();
     await agent.send(UPGRADE, {});
     // The key file is named by a config that has yet to be restored.
-    agent.keys = { follow: async () => undefined, newKey: async () => null, lostKey: () => 'AA' };
+    agent.keys = { follow: async () => undefined, newKey: async () => null, lostKeys: () => ['AA'] };
     expect(await whyStaysDown(agent.service(), kind)).toContain('its last release ran without its key');
     agent.firstContact = async () => true;
     expect(await whyStaysDown(agent.service(), kind)).toBeNull();

@@ -36,3 +36,9 @@ export function addedKeys(inventory: KeyInventory, now: readonly StoredKey[], is
   const atStart = new Set(inventory.atStart.map(nameOf));
   return now.filter((key) => !loaded.has(key.id) && (dropped.has(key.id) ? !isRestored : !atStart.has(nameOf(key))));
 }
+
+/** Those of the keys that are on the disk, or may be in a sealed wallet there. */
+export function amongStored(ids: readonly string[], stored: readonly StoredKey[]): string[] {
+  const present = new Set(stored.map(({ id }) => id));
+  return ids.filter((id) => present.has(id) || present.has(SEALED));
+}

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir, uptime } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { returningKey } from '../../lifecycle/key-check.ts';
 import { loadedKeyFile, stateFile } from '../../lifecycle/state-file.ts';
 import { ComponentProbes } from '../../probes/component-probes.ts';
 import { definitionInUnitFiles } from '../../runtime/systemd/unit-definition.ts';
@@ -101,6 +102,79 @@ it('accepts a key that the client has loaded, and not one that it has given up',
   expect([await look([A]), await watch().nextKeys()]).toEqual(['data/validators/b.json', [A, B]]);
   expect(await look([A, B])).toBeNull();
   expect([await look([B]), await watch().newKey(true)]).toEqual(['data/validators/a.json', null]);
+});
+
+describe('a client that has had two keys', () => {
+  async function client(files = { 'data/validators/a.json': keystore(A), 'data/validators/b.json': keystore(B) }) {
+    const node = await running('vc', files);
+    await node.look([A, B]);
+    const restart = (ids) => {
+      node.status.mainPidStartedAt += 1;
+      return node.look(ids);
+    };
+    const upgrade = async (ids) => {
+      await node.watch().expectKeys();
+      await restart(ids);
+    };
+    return { ...node, restart, upgrade, returning: () => returningKey({ parts: { keys: node.watch() } }) };
+  }
+
+  it.each([[[A]], [[]]])(
+    'needs a confirmation after a release that loads only %j, until they are back',
+    async (ids) => {
+      const { upgrade, restart, returning, watch } = await client();
+      await upgrade(ids);
+      expect([await returning(), await watch().nextKeys()]).toEqual([ids.length ? B : A, [A, B]]);
+      await restart(ids);
+      await upgrade();
+      expect([await returning(), await watch().nextKeys()]).toEqual([ids.length ? B : A, [A, B]]);
+      await upgrade([A, B]);
+      expect(await returning()).toBeUndefined();
+    },
+  );
+
+  it('needs one for keys in a sealed wallet', async () => {
+    const { upgrade, returning } = await client({ 'data/wallet/all-accounts.keystore.json': keystore() });
+    await upgrade([]);
+    expect(await returning()).toBe(A);
+  });
+
+  it('needs one although the old process answered once more after its stop', async () => {
+    const { watch, look, restart, returning } = await client();
+    await watch().expectKeys();
+    await look([A, B]);
+    await restart([A]);
+    expect(await returning()).toBe(B);
+  });
+
+  it('needs none for a key whose keystore was removed since', async () => {
+    const { upgrade, returning, at } = await client();
+    await upgrade([]);
+    await rm(at('@/data/validators/a.json'));
+    expect(await returning()).toBe(B);
+    await rm(at('@/data/validators/b.json'));
+    expect(await returning()).toBeUndefined();
+  });
+
+  it('needs none after a release that has not answered, or for a key that its operator has disabled', async () => {
+    const { upgrade, restart, look, returning } = await client();
+    await upgrade();
+    expect(await returning()).toBeUndefined();
+    await look([A, B]);
+    await restart([A]);
+    await upgrade([A]);
+    expect(await returning()).toBeUndefined();
+  });
+
+  it('is still watched for a third key in the start that brings one back', async () => {
+    const { upgrade, put, watch, status } = await client();
+    await upgrade([A]);
+    const check = watch().startCheck([B]);
+    expect(await check(status)).toBe('own');
+    await put('data/validators/c.json', keystore('c'.repeat(16)));
+    expect(await check(status)).toMatchObject({ pid: status.mainPid });
+    expect(watch().startCheck([A, B], true)).toBeNull();
+  });
 });
 
 it('accepts an identity that Agave was switched to while it ran', async () => {

@@ -53,6 +53,10 @@ export class ComponentKeys implements KeyWatch {
     return () => Promise.all(saved.map(([record, value]) => record.write(value)));
   }
 
+  async expectKeys(): Promise<void> {
+    await this.#inOrder(() => Promise.all(this.#services.map((keys) => keys.expectKeys())));
+  }
+
   keepSigningState(): Promise<string | null> {
     return this.#signingState.keep();
   }
@@ -61,15 +65,15 @@ export class ComponentKeys implements KeyWatch {
     return this.#rivals.isStandby();
   }
 
-  lostKey(): string | undefined {
-    return this.#rivals.lostKey();
+  lostKeys(): readonly string[] {
+    return [this.#rivals.lostKey() ?? [], ...this.#services.map((keys) => keys.lostKeys())].flat();
   }
 
-  startCheck(confirmed?: readonly string[]): StartCheck | null {
+  startCheck(confirmed?: readonly string[], isByHand = false): StartCheck | null {
     const checks = this.#services.flatMap((keys) => keys.startCheck() ?? []);
     const ofCometBft = this.#rivals.startCheck(confirmed);
     // Keystores that were there before a start by hand are what its operator wants loaded.
-    if (ofCometBft !== null || confirmed || checks.length === 0) return ofCometBft;
+    if (ofCometBft !== null || isByHand || checks.length === 0) return ofCometBft;
     return async (status) => {
       const seen = await Promise.all(checks.map((check) => check(status)));
       return seen.find((one) => typeof one === 'object') ?? (seen.includes('unknown') ? 'unknown' : 'own');

@@ -1,4 +1,4 @@
-import { addedKeys, type KeyInventory, SEALED, withLoaded } from '@hoodcloud/domain/guards/key-inventory';
+import { addedKeys, amongStored, type KeyInventory, SEALED, withLoaded } from '@hoodcloud/domain/guards/key-inventory';
 import { changedKeySetting, type KeySetting } from '@hoodcloud/domain/guards/key-settings';
 import { ageMs, type ProcessIdentity } from '../../host/process-table.ts';
 import type { KeysInUse, StartCheck } from '../../lifecycle/managed-service.ts';
@@ -24,6 +24,10 @@ export interface StartedWith extends KeyInventory {
   readonly client?: string | undefined;
   /** Those of `loaded` that no other node may have. */
   readonly localKeys?: readonly string[] | undefined;
+  /** The local keys of the process that an upgrade has replaced, until a later one lists its own. */
+  readonly expected?: { readonly keys: readonly string[]; readonly loadedBy: string } | undefined;
+  /** Those that were expected, and that no process has listed since. */
+  readonly lost?: readonly string[] | undefined;
 }
 
 export interface KeyedService extends DefinedService {
@@ -52,8 +56,26 @@ export class ServiceKeys {
     }
     // An earlier answer may be that of the previous process.
     const known = inUse && !isCometBft && age > STARTING_MS ? record.read() : null;
-    if (inUse && known?.process === process && known.settings !== null)
-      await record.write({ ...withLoaded(known, inUse.all), localKeys: inUse.local });
+    if (!inUse || known?.process !== process || known.settings === null) return;
+    const isSuccessor = known.expected?.loadedBy !== process;
+    const owed = [...(known.lost ?? []), ...((isSuccessor && known.expected?.keys) || [])];
+    const listed = new Set(inUse.all);
+    await record.write({
+      ...withLoaded(known, inUse.all),
+      localKeys: inUse.local,
+      expected: isSuccessor ? undefined : known.expected,
+      lost: amongStored(owed, known.atStart).filter((id) => !listed.has(id)),
+    });
+  }
+
+  async expectKeys(): Promise<void> {
+    const known = this.service.record.read();
+    if (known?.localKeys?.length)
+      await this.service.record.write({ ...known, expected: { keys: known.localKeys, loadedBy: known.process } });
+  }
+
+  lostKeys(): readonly string[] {
+    return this.service.record.read()?.lost ?? [];
   }
 
   async #learn(process: string, pid: number, age: number, isCometBft: boolean): Promise<void> {
@@ -75,7 +97,8 @@ export class ServiceKeys {
       .filter(({ path, id, writtenAtMs }) => (earlier.has(`${id} ${path}`) ? isFirstLook : wasThere(writtenAtMs)))
       .map(({ path, id }) => ({ path, id }));
     const atStart = [...(isFirstLook ? [] : (same?.atStart ?? [])), ...found];
-    await record.write({ dropped: [], ...same, process, settings, userHome, places, client, atStart });
+    const { expected, lost } = last ?? {};
+    await record.write({ dropped: [], expected, lost, ...same, process, settings, userHome, places, client, atStart });
   }
 
   /** Of a file that was edited after the start, only the process can tell what it said before. */
@@ -133,8 +156,10 @@ export class ServiceKeys {
   /** Null if its client has never listed its keys. */
   async nextKeys(): Promise<string[] | null> {
     const known = this.service.record.read();
-    if (known?.localKeys === undefined) return null;
-    const added = addedKeys(known, await this.#stored.list(known.places), false);
-    return [...known.localKeys, ...added.map(({ id }) => id).filter((id) => id !== SEALED)];
+    if (known === null || (known.localKeys === undefined && !known.lost?.length)) return null;
+    const stored = await this.#stored.list(known.places);
+    const returning = amongStored(known.lost ?? [], stored);
+    const added = addedKeys(known, stored, false).map(({ id }) => id);
+    return [...(known.localKeys ?? known.expected?.keys ?? []), ...returning, ...added.filter((id) => id !== SEALED)];
   }
 }
