@@ -13,6 +13,12 @@ const PAUSED_SECONDS = 30;
 /** The one setting that is not the default. */
 export const HEALTH_WAIT = ['--health-wait', '10s'];
 
+/** Only a watch may be interrupted. Another command that is slow on a busy machine would look refused. */
+function isWatch(words: readonly string[]): boolean {
+  const watchesByDefault = words[1] === 'upgrade' && !words.includes('--no-watch');
+  return words[0] === 'hoodctl' && (watchesByDefault || words.includes('--watch'));
+}
+
 /** A fleet under observation, and the hands of its operator. */
 export class Run {
   readonly fleet: Fleet;
@@ -99,8 +105,7 @@ export class Run {
     const pidFile = `/run/command-${this.history.deeds.length}.pid`;
     const script = `echo $$ >${pidFile}; exec timeout --foreground ${this.patienceSeconds} "$@" 2>&1`;
     const running = host.exec('sh', '-lc', script, 'sh', ...words);
-    if (words[0] === 'hoodctl' && (await this.#waitsInVain(running)))
-      await host.exec('pkill', '-INT', '--pidfile', pidFile);
+    if (isWatch(words) && (await this.#waitsInVain(running))) await host.exec('pkill', '-INT', '--pidfile', pidFile);
     const { code, stdout } = await running;
     const result = { exitCode: code, output: stdout };
     this.history.deeds.push({ at: this.now, text, ...result, ...claims });
