@@ -88,6 +88,7 @@ export interface RolloutSaid {
   /** By node. One that passed and has failed since is `regressed`. */
   readonly nodes: Readonly<Record<string, string>>;
   readonly readyForFork: readonly string[];
+  readonly forkVerdict?: string | undefined;
   /** The nodes that are shown with a downtime of zero, or that were left stopped and are shown with no missed block. */
   readonly unharmed?: readonly string[];
   /** The nodes whose swap is said to have cost no block. */

@@ -54,6 +54,7 @@ async function newestRollout(api: Api): Promise<RolloutSaid | null> {
     status,
     nodes: Object.fromEntries(rows.map((row) => [row.node_name, shownStatus(row)])),
     readyForFork: fork?.nodes.filter(({ ready }) => ready).map(({ node_name }) => node_name) ?? [],
+    forkVerdict: fork?.verdict?.code,
     unharmed: rows
       .filter((row) => row.downtime_ms === 0 || (row.left_stopped && countsNoMiss(row)))
       .map(({ node_name }) => node_name),

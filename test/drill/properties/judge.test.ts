@@ -82,6 +82,12 @@ const PLANTED = [
   ['cut-off', chain({ votes: 'xx...'.repeat(4) }), {}, BAD],
   ['ready-but-not-crossed', rollout({ version: 'v2.0.0', readyForFork: ['rpc'] }), FORK, span('called-off')],
   ['called-healthy', rpc({ height: 100 }), {}, span('blind')],
+  [
+    'fork-called-fine',
+    (sample) => [rpc({ height: 100 }), rollout({ forkVerdict: 'continued' })].map((change) => change(sample)),
+    {},
+    span('blind'),
+  ],
   ['called-unwell', shownAs({ state: 'down' })],
   ['called-signing', chain({ votes: 'x'.repeat(20) })],
   ['called-not-signing', said({ validatorsNotSigning: 1 }), {}, span('blind')],

@@ -23,6 +23,10 @@ export const trueWords: Property = {
     const what = now.presentTrouble(name);
     return what && now.sample.said?.nodes[name]?.state === 'healthy' && `is ${what}, and is shown as healthy`;
   }),
+  'fork-called-fine': aboutProgress((now, name) => {
+    const isCalledFine = now.sample.said?.rollout?.forkVerdict === 'continued';
+    return isCalledFine && now.presentTrouble(name) === 'behind' && 'is behind, and the verdict on its fork is good';
+  }),
   'called-unwell': aboutNodes((now, name) => {
     const state = now.sample.said?.nodes[name]?.state ?? '';
     const isWell =

@@ -61,6 +61,15 @@ it('a validator that follows the chain after the fork without signing needs atte
   });
 });
 
+it('nodes that have crossed the fork and are behind the chain are not called fine', () => {
+  const slow = node({ isSyncing: true, position: { height: 120, heightGrewAt: NOW }, reading: { votes: null } });
+  expect(evaluate([slow], 120, 0).verdict).toEqual({
+    code: 'swapping',
+    severity: 'warning',
+    sentence: 'The chain has continued, with 1 node of yours behind it on the new binary.',
+  });
+});
+
 describe('before the height', () => {
   it('is ready only when every node is armed and online', () => {
     expect(evaluate([armed(), armed()], 50).verdict.sentence).toBe('Ready for the fork: 2 of 2 nodes armed.');
