@@ -11,6 +11,8 @@ export function signerWarning(
     return `${name} runs, and ${ban.holder} was last seen running with the same validator key. Stop one of them now.`;
   if (status.state === 'running' && ban !== null)
     return `${name} runs, and ${ban.holder} had the same validator key last and was not seen to stop. Make sure now that ${ban.holder} cannot sign, and stop this node if you cannot.`;
+  if (status.state === 'stopped' && intent.state === 'restart' && parts.now() < (intent.asksUntilMs ?? 0))
+    return `${name} waits for the control plane to confirm that no other node uses its validator key. That takes at most two minutes, and needs the chain's other hosts to report.`;
   if (status.held) return null;
   if (shouldRun(intent)) {
     const needsRestart = isValidator && restartsUntilMs !== undefined && status.state === 'stopped' && status.crashed;

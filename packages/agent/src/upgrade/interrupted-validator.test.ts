@@ -1,5 +1,6 @@
 import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
 import { stopService, whyStaysDown } from '../lifecycle/stop-service.ts';
@@ -154,6 +155,17 @@ describe('a validator whose agent returns at once', () => {
     Object.assign(agent, { firstContact: async () => false, clockAheadMs: tookMs });
     expect(await afterResume(agent)).toEqual(['run', 1]);
   });
+});
+
+it('the status on the host says that a held validator waits for the confirmation of its key', async () => {
+  const { agent, stop } = await validator();
+  stop();
+  const service = agent.service();
+  const { intent, status } = await service.peek();
+  const warningAt = (asksUntilMs) =>
+    signerWarning(service, { intent: { ...intent, state: 'restart', asksUntilMs }, status: { ...status, held: true } });
+  expect(warningAt(service.parts.now() + 60_000)).toContain('waits for the control plane to confirm');
+  expect([warningAt(undefined), warningAt(1)]).toEqual([null, null]);
 });
 
 it('a validator crosses its fork without a control plane, although its host has booted since its last upgrade', async () => {
