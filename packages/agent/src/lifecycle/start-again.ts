@@ -91,7 +91,8 @@ export class CrashRestarts {
     const waitMs = BACKOFF_MS[this.#starts];
     if (untilMs === undefined || waitMs === undefined) return false;
     const { intent, status } = await service.observe();
-    const isDown = intent.state === 'run' && status.state === 'stopped' && status.crashed === true && !status.held;
+    const isWanted = intent.state === 'run' && intent.disabledAtMs === undefined;
+    const isDown = isWanted && status.state === 'stopped' && status.crashed === true && !status.held;
     const nowMs = service.parts.now();
     this.#downSinceMs = isDown ? (this.#downSinceMs ?? nowMs) : undefined;
     if (this.#downSinceMs === undefined || nowMs - this.#downSinceMs < waitMs) return false;

@@ -148,3 +148,52 @@ describe('a release that crashes in its health check, under a service manager th
     expect(signerWarning(service, await service.peek())).toEqual(warning);
   });
 });
+
+describe('a node that the agent has seen running after it was disabled', () => {
+  async function disabled(seconds: number, before?: object) {
+    const scene = await validator();
+    const { agent, host } = scene;
+    await rulesFile(agent.stateDir).write({ validator: false, bans: [] });
+    await (before ? agent.send(UPGRADE, before) : agent.service().observe());
+    host.shows.autostart = 'disabled';
+    await agent.service().observe();
+    agent.clockAheadMs += seconds * 1000;
+    await agent.service().observe();
+    return scene;
+  }
+
+  it.each([2, 600])('is not started again if it dies %d s later in its check at a fork', async (seconds) => {
+    const { agent, host, fail } = await disabled(seconds, AT_FORK);
+    fail();
+    const restarts = new CrashRestarts();
+    await restarts.follow(agent.service());
+    agent.clockAheadMs += 30_000;
+    await restarts.follow(agent.service());
+    expect(host.process).toBeNull();
+  });
+
+  it.each([
+    [20, false],
+    [600, true],
+  ])('dies %d s later in its check, and is started by the undo: %s', async (seconds, runs) => {
+    const { agent, host, fail } = await disabled(seconds, {});
+    fail();
+    await agent.send(COMPENSATE, {});
+    expect(host.process !== null).toBe(runs);
+  });
+
+  it('is upgraded, and started by the undo of a release that crashes', async () => {
+    const { agent, host, fail } = await disabled(2);
+    expect(await agent.send(UPGRADE, {})).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: false });
+    fail();
+    await agent.send(COMPENSATE, {});
+    expect(host.process).not.toBeNull();
+  });
+
+  it('crosses a fork for which it exits later', async () => {
+    const { agent, host, fail } = await disabled(600);
+    fail();
+    await agent.send(UPGRADE, AT_FORK);
+    expect(host.process?.checksum).toBe(agent.target);
+  });
+});

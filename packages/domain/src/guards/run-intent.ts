@@ -12,6 +12,8 @@ export interface RunIntent {
   readonly detail?: string | undefined;
   /** The service was last seen enabled. Many run without that, so only the change shows what the operator wants. */
   readonly wasEnabled?: boolean | undefined;
+  /** When it was first seen disabled while it ran. It lasts as long as `state`, or until it is enabled again. */
+  readonly disabledAtMs?: number | undefined;
   /** The service's hold belongs to a ban, not to an attempt. */
   readonly isFenced?: boolean | undefined;
   /** The control plane is asked whether its key is unused. This has an end in case the process that asks is killed. */
@@ -64,21 +66,35 @@ export function whyDown({ state, detail = '', wasEnabled, isFenced }: Omit<RunIn
 export function withState(intent: RunIntent, state: RunState, nowMs: number, detail?: string): RunIntent {
   if (state === intent.state) return intent;
   const restartsUntilMs = state === 'run' ? intent.restartsUntilMs : undefined;
-  return { ...intent, state, detail, sinceMs: nowMs, stoppedAtBootMs: undefined, restartsUntilMs };
+  return {
+    ...intent,
+    state,
+    detail,
+    sinceMs: nowMs,
+    stoppedAtBootMs: undefined,
+    disabledAtMs: undefined,
+    restartsUntilMs,
+  };
 }
 
 /** The intent after a look at the service, which is how stops and starts by any other tool are noticed. */
 export function observedIntent(intent: RunIntent, seen: ServiceObservation, nowMs: number): RunIntent {
-  const next = withState(intent, observedState(intent, seen), nowMs, seen.safetyStop);
-  return { ...next, wasEnabled: seen.isEnabled ?? intent.wasEnabled };
+  const next = withState(intent, observedState(intent, seen, nowMs), nowMs, seen.safetyStop);
+  const isNewlyDisabled = intent.state === 'run' && intent.wasEnabled === true && seen.isEnabled === false;
+  const disabledAtMs = isNewlyDisabled ? nowMs : seen.isEnabled ? undefined : next.disabledAtMs;
+  return { ...next, wasEnabled: seen.isEnabled ?? intent.wasEnabled, disabledAtMs };
 }
 
-function observedState(intent: RunIntent, seen: ServiceObservation): RunState {
-  const { state, wasEnabled } = intent;
+/** A person who disables a service and then kills it wants it down. A later exit may be its halt for a fork. */
+const KILLED_WITHIN_MS = 60_000;
+
+function observedState(intent: RunIntent, seen: ServiceObservation, nowMs: number): RunState {
+  const { state, disabledAtMs = Number.NEGATIVE_INFINITY } = intent;
+  const wasEnabled = intent.wasEnabled || (seen.state === 'crashed' && nowMs - disabledAtMs < KILLED_WITHIN_MS);
   if (seen.safetyStop !== undefined && isOpenToObservation(intent)) return 'safety_stop';
   if (seen.state === 'up') return 'run';
   if (!isOpenToObservation(intent)) return state;
-  if (seen.state === 'masked' || (wasEnabled === true && seen.isEnabled === false)) return 'disabled';
+  if (seen.state === 'masked' || (wasEnabled && seen.isEnabled === false)) return 'disabled';
   // A runtime forgets a crash when the service is stopped, so somebody has started this one since.
   if (seen.state === 'crashed') return 'run';
   return state === 'run' && seen.state !== 'unclear' ? seen.state : state;
