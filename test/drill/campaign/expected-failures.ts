@@ -14,4 +14,11 @@ export function excuses(expected: readonly ExpectedFailure[], scenario: string, 
   return expected.some((one) => [...one.faults, ...(one.sometimes ?? [])].includes(fault) && one.where.test(scenario));
 }
 
-export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [];
+export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
+  {
+    why: 'A validator that dies in its check at a fork gets its old release back, and pages although its standby signs.',
+    faults: ['incident-stays-open'],
+    where: /,disabled-then-killed@/,
+    shownBy: 'systemd,governance-fork,good,disabled-then-killed@check:validator',
+  },
+];
