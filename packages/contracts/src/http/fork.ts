@@ -45,9 +45,10 @@ export const forkProgressSchema = z
         code: z
           .enum(FORK_VERDICTS)
           .describe(
-            'Before the height, `ready` or `not_ready`. Then `swapping`; `own_nodes_broken` if a node of the ' +
-              'chain has a problem; `others_late` if none has and at most two thirds of the voting power is ' +
-              'back; `quorum_back` if more is; `unknown` if the nodes may be cut off, disagree or report no votes; and finally `continued`.',
+            'Before the height, `ready` or `not_ready`. Then `swapping` while a node is not swapped, is starting ' +
+              'or is behind the chain; `own_nodes_broken` if a node of the chain has a problem; `others_late` if ' +
+              'none has and at most two thirds of the voting power is back; `quorum_back` if more is; `unknown` if ' +
+              'the nodes may be cut off, disagree or report no votes; and finally `continued`.',
           ),
         severity: z.enum(['info', 'warning', 'critical']).describe('How urgently an operator should look.'),
         sentence: z.string().describe('The verdict for people. Its wording may change.'),

@@ -66,7 +66,7 @@ it('nodes that have crossed the fork and are behind the chain are not called fin
   expect(evaluate([slow], 120, 0).verdict).toEqual({
     code: 'swapping',
     severity: 'warning',
-    sentence: 'The chain has continued, with 1 node of yours behind it on the new binary.',
+    sentence: 'The chain has continued, and val-1 is behind it on the new binary.',
   });
 });
 

@@ -138,9 +138,11 @@ function verdictAfter(nodes: readonly ForkNode[], standbys: number): ForkVerdict
   const behind = nodes.filter(({ stage }) => stage !== 'swapped').length;
   if (behind > 0)
     return warning('swapping', `The chain has continued, with ${count(behind)} of yours not yet swapped.`);
-  const slow = nodes.filter(({ isSyncing }) => isSyncing).length;
-  if (slow > 0)
-    return warning('swapping', `The chain has continued, with ${count(slow)} of yours behind it on the new binary.`);
+  const [slow, ...alike] = nodes.filter(({ isSyncing }) => isSyncing);
+  if (slow !== undefined) {
+    const who = `${slow.name}${alike.length > 0 ? ` (like ${alike.length} more)` : ''}`;
+    return warning('swapping', `The chain has continued, and ${who} is behind it on the new binary.`);
+  }
   const except = standbys === 0 ? '' : `, except for ${standbys} stopped ${standbys === 1 ? 'standby' : 'standbys'}`;
   return info('continued', `The chain has continued after the fork, and your nodes run the new binary${except}.`);
 }
