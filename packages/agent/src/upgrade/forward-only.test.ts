@@ -173,10 +173,12 @@ describe('a node that the agent has seen running after it was disabled', () => {
   });
 
   it.each([
-    [20, false],
-    [600, true],
-  ])('dies %d s later in its check, and is started by the undo: %s', async (seconds, runs) => {
+    [20, false, false],
+    [600, false, true],
+    [600, true, false],
+  ])('dies %d s later in its check, as a validator: %s; the undo starts it: %s', async (seconds, signs, runs) => {
     const { agent, host, fail } = await disabled(seconds, {});
+    await rulesFile(agent.stateDir).write({ validator: signs, bans: [] });
     fail();
     await agent.send(COMPENSATE, {});
     expect(host.process !== null).toBe(runs);

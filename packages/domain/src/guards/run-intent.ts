@@ -115,18 +115,22 @@ export interface StopOccasion {
   readonly hasNewKey?: boolean;
 }
 
+type IntentAtStop = Pick<RunIntent, 'state' | 'disabledAtMs'>;
+
 /** The state in which an attempt leaves a service that it stops, and so whether it will start it again. */
-export function stateAtStop(intent: Pick<RunIntent, 'state'>, occasion: StopOccasion): RunState {
+export function stateAtStop(intent: IntentAtStop, occasion: StopOccasion): RunState {
   const state = stateWithSameKey(intent, occasion);
   // An undo may restore the config that names the old key, so its start decides.
   return state === 'restart' && occasion.hasNewKey && occasion.kind !== 'undo' ? 'key_replaced' : state;
 }
 
-function stateWithSameKey(intent: Pick<RunIntent, 'state'>, { kind, isDisabledValidator }: StopOccasion): RunState {
+function stateWithSameKey(intent: IntentAtStop, { kind, isDisabledValidator }: StopOccasion): RunState {
   const { state } = intent;
   if (state === 'exited') return kind === 'attempt' ? 'stopped' : 'restart';
   // Some units forbid a restart after the status with which their node halts.
   if (state === 'safety_stop' && kind === 'halt') return 'restart';
-  if (state === 'run' && kind === 'attempt' && isDisabledValidator) return 'disabled';
+  // An undo starts a validator that never was enabled, but not one that was disabled while the release ran.
+  const isRetired = kind === 'attempt' || (kind === 'undo' && intent.disabledAtMs !== undefined);
+  if (state === 'run' && isRetired && isDisabledValidator) return 'disabled';
   return shouldRun(intent) ? 'restart' : state;
 }
