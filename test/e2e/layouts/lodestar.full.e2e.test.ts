@@ -134,4 +134,26 @@ describe.skipIf(!hostsAvailable()).concurrent('Lodestar, configured by discovery
     const { signing } = await untilSigning(signerHost, 'not_signing');
     expect(signing).toMatchObject({ keys: 2, turns: expect.stringMatching(/S.*MM$/) });
   });
+
+  it('does not restart an idle standby unconfirmed, if its release has ignored a keystore', async ({ expect }) => {
+    const host = await lab.hosts.up('idle', options);
+    await installLodestar(host, first);
+    await startValidatorClient(host, null, beaconUrl(chainHost));
+    const upgrade = await enroll(host);
+    const untilIdle = () =>
+      until('its empty list', () => lab.untilNode(host.name, ({ signing }) => signing?.keys === 0));
+    await untilIdle();
+    expect((await upgrade('v2')).summary).toMatch(/^succeeded/);
+
+    // Lodestar does not look here, but the agent cannot know what another release would load.
+    await host.writeFile('/var/lib/validator/validator_keys/keystore.json', keystore(`0x${'cd'.repeat(48)}`));
+    await host.must('systemctl', 'restart', 'validator');
+    await lab.untilNode(host.name, ({ signing }) => signing?.keys !== 0);
+    await untilIdle();
+    await host.must('systemctl', 'stop', AGENT_ON_HOST.unit);
+    const { stdout, stderr } = await host.exec('hoodcloud-agent', 'rollback', '--yes');
+    expect(stdout + stderr).toContain('ran without its key');
+    expect(await host.must(LODESTAR_ON_HOST.binary, '--version')).toContain('v1');
+    expect(await host.sh('systemctl show validator -p MainPID --value')).toMatch(/^0/);
+  });
 });

@@ -144,7 +144,7 @@ function keysInUse({ signing }: SigningFields = {}): KeysInUse | undefined {
   if (!signing?.keys) return undefined;
   // On Ethereum the identity is only a digest of the list.
   const all = signing.unit === 'epoch' ? local : [signing.keys.identity ?? ''];
-  return all && { local, all };
+  return all && { local, all, isEmpty: signing.keys.count === 0 };
 }
 
 async function wireCheckpoints({

@@ -1,15 +1,15 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { bootId } from '../host/process-table.ts';
 import { reportOn } from './component-report.ts';
 
 const MINUTE = 60_000;
 
-async function reportOf(state, { newKey = null, answer = {}, ...intent } = {}) {
+async function reportOf(state, { newKey = null, answer = {}, follow = async () => undefined, ...intent } = {}) {
   const stored = { state: 'run', sinceMs: Date.now() - 9 * MINUTE, bootId: await bootId(), ...intent };
   const component = {
     runtime: { status: async () => ({ state, mainPid: null }), configChecksums: async () => ({}) },
     probes: { read: async () => ({ samples: [] }), knownForks: () => undefined },
-    keys: { follow: async () => undefined, nextKeys: async () => ['AA'], newKey: async () => newKey },
+    keys: { follow, nextKeys: async () => ['AA'], newKey: async () => newKey },
     intent: { read: () => stored },
     signing: {
       areKeysDue: () => true,
@@ -67,4 +67,13 @@ it.each([
 it('believes a node that names its key', async () => {
   const answer = { keys: { identity: 'BB', count: 1 }, localKeys: { ids: ['BB'] } };
   expect(await reported('running', { answer })).toEqual([['BB'], undefined]);
+});
+
+it.each([
+  [0, true],
+  [3, false],
+])('tells an idle client from one whose %d keys are all remote', async (count, isEmpty) => {
+  const follow = vi.fn(async () => undefined);
+  await reportOf('running', { follow, answer: { unit: 'epoch', keys: { count }, localKeys: { ids: [] } } });
+  expect(follow).toHaveBeenCalledWith(expect.anything(), { all: [], local: [], isEmpty });
 });

@@ -29,6 +29,8 @@ export interface KeysInUse {
   readonly all: readonly string[];
   /** Without an identity that has no stake. */
   readonly local: readonly string[] | undefined;
+  /** It has none, not even in a remote signer. */
+  readonly isEmpty: boolean;
 }
 
 export interface ForeignKey {

@@ -86,8 +86,9 @@ export async function startBeaconNode(host: Host, chain: Host): Promise<void> {
 }
 
 /** Starts `validator.service` with the keymanager API. @param keys a range of validators, such as `18..21` */
-export async function startValidatorClient(host: Host, keys: string, beacon: string): Promise<void> {
-  await startUnit(host, 'validator', `validator --interopIndexes ${keys} --keymanager --beaconNodes ${beacon}`);
+export async function startValidatorClient(host: Host, keys: string | null, beacon: string): Promise<void> {
+  const interop = keys === null ? '' : `--interopIndexes ${keys} `;
+  await startUnit(host, 'validator', `validator ${interop}--keymanager --beaconNodes ${beacon}`);
   await until('the keymanager API', async () => (await host.exec('curl', '-s', 'http://127.0.0.1:5062')).code === 0);
 }
 

@@ -60,7 +60,7 @@ async function running(command, files = {}, { needsReload = false } = {}) {
     );
   const status = { state: 'running', wantedRunning: true, mainPid: child.pid, mainPidStartedAt: (uptime() - 20) * 100 };
   const look = async (ids) => {
-    await watch().follow(status, ids && { all: ids, local: ids });
+    await watch().follow(status, ids && { all: ids, local: ids, isEmpty: ids.length === 0 });
     return (await watch().newKey())?.replace(`${root}/`, '') ?? null;
   };
   return { at, put, watch, look, status };
@@ -175,6 +175,24 @@ describe('a client that has had two keys', () => {
     expect(await check(status)).toMatchObject({ pid: status.mainPid });
     expect(watch().startCheck([A, B], true)).toBeNull();
   });
+});
+
+it.each([
+  ['a standby that ignores it', [], [], {}, B],
+  ['a standby that loads it', [], [B], {}, undefined],
+  ['a standby that had it already, disabled', [], [], { 'data/validators/b.json': keystore(B) }, undefined],
+  ['a client that signs with another, which must not be held down', [A], [A], {}, undefined],
+])('knows whether a later release may load a key that was given to %s', async (_, before, after, files, returning) => {
+  const { put, look, watch, status } = await running('vc', files);
+  await look(before);
+  await put('data/validators/b.json', keystore(B));
+  vi.setSystemTime(Date.now() + 3_600_000);
+  // It may be started several times before it answers, and again afterwards.
+  for (const ids of [undefined, after, after]) {
+    status.mainPidStartedAt += 1;
+    await look(ids);
+  }
+  expect(await returningKey({ parts: { keys: watch() } })).toBe(returning);
 });
 
 it('accepts an identity that Agave was switched to while it ran', async () => {

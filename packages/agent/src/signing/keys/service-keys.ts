@@ -28,6 +28,8 @@ export interface StartedWith extends KeyInventory {
   readonly expected?: { readonly keys: readonly string[]; readonly loadedBy: string } | undefined;
   /** Those that were expected, and that no process has listed since. */
   readonly lost?: readonly string[] | undefined;
+  /** Those on the disk at the start of the last process that has listed its keys. */
+  readonly offered?: readonly string[] | undefined;
 }
 
 export interface KeyedService extends DefinedService {
@@ -60,11 +62,16 @@ export class ServiceKeys {
     const isSuccessor = known.expected?.loadedBy !== process;
     const owed = [...(known.lost ?? []), ...((isSuccessor && known.expected?.keys) || [])];
     const listed = new Set(inUse.all);
+    const offered = known.atStart.map(({ id }) => id).filter((id) => id !== SEALED);
+    // A standby's release may ignore what it was given. Beside keys that sign, a new keystore is taken for a backup.
+    const earlier = new Set(inUse.isEmpty ? (known.offered ?? offered) : offered);
+    owed.push(...offered.filter((id) => !earlier.has(id)));
     await record.write({
       ...withLoaded(known, inUse.all),
       localKeys: inUse.local,
       expected: isSuccessor ? undefined : known.expected,
-      lost: amongStored(owed, known.atStart).filter((id) => !listed.has(id)),
+      lost: amongStored([...new Set(owed)], known.atStart).filter((id) => !listed.has(id)),
+      offered,
     });
   }
 
@@ -97,8 +104,8 @@ export class ServiceKeys {
       .filter(({ path, id, writtenAtMs }) => (earlier.has(`${id} ${path}`) ? isFirstLook : wasThere(writtenAtMs)))
       .map(({ path, id }) => ({ path, id }));
     const atStart = [...(isFirstLook ? [] : (same?.atStart ?? [])), ...found];
-    const { expected, lost } = last ?? {};
-    await record.write({ dropped: [], expected, lost, ...same, process, settings, userHome, places, client, atStart });
+    const kept = same ?? { dropped: [], expected: last?.expected, lost: last?.lost, offered: last?.offered };
+    await record.write({ ...kept, process, settings, userHome, places, client, atStart });
   }
 
   /** Of a file that was edited after the start, only the process can tell what it said before. */
