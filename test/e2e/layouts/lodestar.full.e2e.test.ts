@@ -140,18 +140,24 @@ describe.skipIf(!hostsAvailable()).concurrent('Lodestar, configured by discovery
     await installLodestar(host, first);
     await startValidatorClient(host, null, beaconUrl(chainHost));
     const upgrade = await enroll(host);
+    // The API shows no signing for a client that has never had a key.
     const untilIdle = () =>
-      until('its empty list', () => lab.untilNode(host.name, ({ signing }) => signing?.keys === 0));
+      until('its empty list', async () => {
+        const record = JSON.parse(
+          await host.must('cat', `${AGENT_ON_HOST.stateDir}/started-with/validator.service.json`),
+        );
+        const pid = await host.sh('systemctl show validator -p MainPID --value');
+        return record.process.startsWith(`${pid.trim()} `) && record.localKeys?.length === 0;
+      });
     await untilIdle();
     expect((await upgrade('v2')).summary).toMatch(/^succeeded/);
 
     // Lodestar does not look here, but the agent cannot know what another release would load.
     await host.writeFile('/var/lib/validator/validator_keys/keystore.json', keystore(`0x${'cd'.repeat(48)}`));
     await host.must('systemctl', 'restart', 'validator');
-    await lab.untilNode(host.name, ({ signing }) => signing?.keys !== 0);
     await untilIdle();
     await host.must('systemctl', 'stop', AGENT_ON_HOST.unit);
-    const { stdout, stderr } = await host.exec('hoodcloud-agent', 'rollback', '--yes');
+    const { stdout, stderr } = await host.exec('node', AGENT_ON_HOST.program, 'rollback', '--yes');
     expect(stdout + stderr).toContain('ran without its key');
     expect(await host.must(LODESTAR_ON_HOST.binary, '--version')).toContain('v1');
     expect(await host.sh('systemctl show validator -p MainPID --value')).toMatch(/^0/);
