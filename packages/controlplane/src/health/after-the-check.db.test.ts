@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -7,6 +8,7 @@ import { loadHealthHolds } from '../rollouts/snapshot/load-health-holds.ts';
 import { chainHealth, HealthFixture, NEW, OLD } from '../testing/health/health-fixture.ts';
 import { metricsOf, reportingNode, signs } from '../testing/health/reporting-node.ts';
 import { ChainEvaluators } from './chain-evaluators.ts';
+import { loadBystanders } from './load-witnesses.ts';
 import { missedTurns } from './missed-turns.ts';
 import { recordBaselines } from './record-baselines.ts';
 import { upgradeWatch } from './upgrade-watch.ts';
@@ -43,6 +45,19 @@ it('a crash after the check opens an incident that names the rollout and offers 
     },
   ]);
   expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toMatchObject([{ regressedAt: expect.any(Number) }]);
+});
+
+it.each([
+  ['was catching up', signs('SS', { currentTurn: undefined }), expect.any(Number)],
+  ['was down', { ...signs('SS'), active: false, mainPid: 0 }, expect.any(Number)],
+  ['was at the head all along', signs('SSM'), null],
+])('tells since when a validator that misses blocks is back, if it %s', async (_, before, awayAt) => {
+  const chainProfileId = randomUUID();
+  const validator = await aNode({ chain: chainProfileId });
+  for (const report of [signs('SS'), before, signs('SSMMMMMMMM')]) await validator.report(report);
+  expect(await loadBystanders(fixture.db, { rolloutId: randomUUID(), chainProfileId }, new Date())).toMatchObject([
+    { signing: { status: 'not_signing' }, awayAt },
+  ]);
 });
 
 it.each([

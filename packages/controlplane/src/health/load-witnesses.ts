@@ -113,7 +113,11 @@ export async function loadBystanders(
 ): Promise<Bystander[]> {
   const { rows } = await sql<Bystander>`
     select n.name, n.signing, n.height, extract(epoch from n.signed_at)::float8 * 1000 as "signedAt",
-           coalesce(extract(epoch from n.last_heartbeat_at - n.height_grew_at)::float8 * 1000, 0) as "stillMs"
+           coalesce(extract(epoch from n.last_heartbeat_at - n.height_grew_at)::float8 * 1000, 0) as "stillMs",
+           (select extract(epoch from max(h.received_at))::float8 * 1000 from node_heartbeats h
+             where n.signing ->> 'status' <> 'signing' and h.node_id = n.id
+               and h.received_at > ${now}::timestamptz - interval '1 minute'
+               and (h.judged #>> '{signing,status}' = 'unknown' or h.judged ->> 'application_health' = 'critical')) as "awayAt"
       from nodes n
      where n.chain_profile_id = ${chainProfileId} and n.signed_at is not null and ${SIGNS} and ${onlineAt(now)}
        and n.state <> 'maintenance' and n.application_health in ('ok', 'degraded') and ${isUnchanged(rolloutId)}

@@ -109,6 +109,8 @@ export interface Bystander {
   readonly height: number | null;
   /** How long it had been at that height at its last heartbeat. */
   readonly stillMs: number;
+  /** When it was last down or catching up, if that was recently and it does not sign. */
+  readonly awayAt?: number | null;
 }
 
 /** One thing that a reading must show. */

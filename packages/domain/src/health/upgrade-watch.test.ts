@@ -51,6 +51,18 @@ test.each([
 ])('heartbeats %s are %s', (letters, expected) => expect(watch(letters)).toBe(expected));
 
 test.each([
+  ['is catching up', 'unknown', 1, 100_000, 'doubtful validator_cut_off'],
+  ['has just caught up', 'not_signing', 5, 95_000, 'doubtful validator_cut_off'],
+  ['goes on missing blocks at the head', 'not_signing', 5, 50_000, 'regressed validator_cut_off'],
+  ['stands at the head of a halted chain', 'unknown', 5, 100_000, 'well'],
+])('an unchanged validator that %s', (_, status, height, awayAt, expected) => {
+  const bystanders = [
+    { name: 'v', signedAt: 0, stillMs: 0, height, awayAt, signing: { unit: 'block', status, keys: null } },
+  ];
+  expect(watch('..........', { bystanders, isLatest: true, commandEndedAt: 0 })).toBe(expected);
+});
+
+test.each([
   ['applies ever older blocks', (beat) => [beat, 4 * beat], 'regressed fell_behind'],
   ['gains on its chain', (beat) => [9 * beat, -4 * beat], 'well'],
   ['keeps pace', (beat) => [beat, 4 * (beat % 2)], 'well'],

@@ -162,6 +162,40 @@ describe('an unchanged validator that gets no blocks', () => {
   });
 });
 
+describe('an unchanged validator that catches up after a cut', () => {
+  /** It then shows the blocks that it has missed, until it signs. */
+  const returns = (atHead, signs) =>
+    check({
+      after: {},
+      policy: { catchUpMs: 300_000 },
+      bystandersAt: (at, start) => {
+        const status = at < atHead ? 'unknown' : at < signs ? 'not_signing' : 'signing';
+        const height = 1_000 + Math.floor(at / 2) - (at < atHead ? 20 : 0);
+        const [signedAt, awayAt] = [start + (at < signs ? -3 : at) * 1000, start + Math.min(at, atHead) * 1000];
+        return [
+          {
+            name: 'val-1',
+            height,
+            signedAt,
+            awayAt,
+            stillMs: 0,
+            signing: { unit: 'block', turns: '', status, keys: null },
+          },
+        ];
+      },
+    });
+
+  test('holds the check until it signs, and stalls nothing', () => {
+    const result = returns(200, 210);
+    expect(outcome(result)).toBe('healthy');
+    expect(result.at).toBeGreaterThanOrEqual(210);
+  });
+
+  test.each([200, Infinity])('stalls the check if it is at the head from second %s on, and never signs', (atHead) => {
+    expect(outcome(returns(atHead, Infinity))).toBe('stalled validator_cut_off');
+  });
+});
+
 test('a halt of the chain does not pass a sentry to which the validator has not come back', () => {
   const validatorDoubt = { code: 'validator_lost_peer', params: {} };
   expect(outcome(check({ after: {}, chainHaltsAt: 0, validatorDoubt }))).toBe('stalled validator_lost_peer');

@@ -155,13 +155,13 @@ export function silencesValidator(
   input: HealthInput,
 ): (Suspicion & { readonly hasNoBlocks: boolean }) | null {
   const last = answered.at(-1);
-  const hasNoBlocks = ({ height, stillMs, signing }: Bystander): boolean =>
-    signing.unit === 'block' &&
-    stillMs >= STILL_MS &&
-    (height ?? Infinity) + 2 < (last?.nodeHeight ?? last?.height ?? 0);
+  const isBehind = ({ height, signing }: Bystander): boolean =>
+    signing.unit === 'block' && (height ?? Infinity) + 2 < (last?.nodeHeight ?? last?.height ?? 0);
+  const hasNoBlocks = (one: Bystander): boolean => one.stillMs >= STILL_MS && isBehind(one);
+  const isReturning = (one: Bystander): boolean => one.signing.status === 'unknown' && isBehind(one);
   const silenced = (input.bystanders ?? [])
     .filter(({ signedAt, signing }) => signedAt >= stoppedAt(input) - STALL_TOLERANCE_MS && !hasLostKeys(signing))
-    .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one));
+    .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one) || isReturning(one));
   const victim = silenced.find(hasNoBlocks) ?? silenced[0];
   if (!last || !victim || isCatchingUp(last)) {
     const { validatorDoubt, silenceCountsFrom = 0, now } = input;
@@ -170,8 +170,10 @@ export function silencesValidator(
     return validatorDoubt ? { reason: validatorDoubt, hasNoBlocks: false, isCertain } : null;
   }
   const servesSince = (answered.findLast(isCatchingUp) ?? answered[0] ?? last).receivedAt;
+  // A validator that has caught up first shows the blocks that it missed while it was away.
+  const awayAt = Math.min(victim.awayAt ?? 0, victim.signedAt + input.policy.catchUpMs);
   const silentSince = Math.max(
-    hasNoBlocks(victim) ? input.now - victim.stillMs : victim.signedAt,
+    hasNoBlocks(victim) ? input.now - victim.stillMs : Math.max(victim.signedAt, awayAt),
     input.silenceCountsFrom ?? 0,
   );
   return {
