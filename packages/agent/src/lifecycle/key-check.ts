@@ -78,10 +78,11 @@ export async function confirmNoTakeover(
 ): Promise<boolean> {
   const { firstContact, runtime } = service.parts;
   if ((await runtime.status()).state === 'running') return false;
-  // A standby that has taken over keeps the key, even if it is stopped a moment later.
-  const wasTakenOver = (): boolean => service.ban !== null && !service.ban.isOutdated;
+  const isByHand = cause === STARTED_IN_HOLD;
+  // A standby that has taken over keeps the key, even if it is stopped a moment later, unless a person says otherwise.
+  const wasTakenOver = (): boolean => !isByHand && service.ban !== null && !service.ban.isOutdated;
   // Until the attempt ends, an operator who is failing over cannot force the start.
-  const waitMs = cause === STARTED_IN_HOLD ? BY_HAND_MS : AFTER_INTERRUPTION_MS;
+  const waitMs = isByHand ? BY_HAND_MS : AFTER_INTERRUPTION_MS;
   // Only a running agent has a connection.
   const answer = firstContact ? await askAboutKey(service, waitMs, onProgress, wasTakenOver) : 'none';
   if (answer !== 'free' && ((await service.current()).state === 'restart' || (await hasDiedOutOfReach(service))))

@@ -19,6 +19,7 @@ import {
   wasInterrupted,
 } from './key-check.ts';
 import type { ManagedService, StartCheck } from './managed-service.ts';
+import { STOP_MS, stopService } from './stop-service.ts';
 import { type Start, type StartBudgets, startFailed, watchNode } from './watch-node.ts';
 
 export interface StartRequest extends Pick<Start, 'budgets' | 'before'>, KeyCheck {
@@ -154,6 +155,9 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
  * @returns the lost key that this start may load again
  */
 async function awaitRules(service: ManagedService, request: StartRequest): Promise<string | undefined> {
+  // Somebody has started it beside the key's holder, which may have been stopped just before.
+  if (service.ban !== null && !(await service.shouldRun()) && (await service.parts.runtime.status()).wasStartedInHold)
+    await stopService(service, { purpose: 'undo', signal: timeoutSignal(STOP_MS) });
   const key = (await service.shouldRun()) ? await returningKey(service) : undefined;
   const { state, detail } = await service.stored();
   // The stop has noted a cause if it cut somebody else's start short.

@@ -78,7 +78,8 @@ export async function endEachUntil(
 /** An attempt must start a stopped node after all if its runtime has had to cut somebody's start short. */
 export function followStartsInHold(service: ManagedService): void {
   service.parts.runtime.onStartInHold?.(async () => {
-    if (!(await service.shouldRun())) await recordStop(service, { purpose: 'undo' });
+    const intent = await service.stored();
+    if (!shouldRun(intent) && !intent.isFenced) await recordStop(service, { purpose: 'undo' });
   });
 }
 
@@ -99,7 +100,8 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: O
   });
   if (observed === null) return void (await service.set('stopped'));
   const { intent, status } = observed;
-  const state = stateAtStop(intent, {
+  // Under a ban, such a start shows in no intent. The ban may be about to end, so the confirmation decides.
+  const state = stateAtStop(status.wasStartedInHold ? { state: 'run' } : intent, {
     kind: purpose === 'undo' ? 'undo' : ifDown === 'halted' ? 'halt' : 'attempt',
     isDisabledValidator: service.isValidator && isFailedAndDisabled(status),
     hasNewKey: await service.hasNewKey(),

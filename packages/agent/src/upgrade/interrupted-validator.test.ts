@@ -1,10 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
 import { stopService, whyStaysDown } from '../lifecycle/stop-service.ts';
-import { AT_FORK, STAYED_DOWN, validator } from '../testing/upgrade/validator-scene.ts';
+import { AT_FORK, at, STAYED_DOWN, validator } from '../testing/upgrade/validator-scene.ts';
 
 const { UPGRADE, COMPENSATE } = Operation;
 const BAN = { binaryName: 'node', holder: 'standby', holderRuns: true };
@@ -177,4 +178,24 @@ it('a validator crosses its fork without a control plane, although its host has 
   await intent.write(reboot(intent.read()));
   await agent.send(UPGRADE, { ...AT_FORK, attemptId: 'fork' });
   expect(agent.starts()).toBe(3);
+});
+
+it.each([
+  ['ends', { checkedKeys: [''] }, 'run'],
+  ['stays', { checkedKeys: [''], bans: [BAN] }, 'duplicate_key'],
+])('a stopped standby that Docker starts in its upgrade waits out a ban that %s', async (_, rules, state) => {
+  const { agent, host, stop, ban } = await validator();
+  stop();
+  await ban();
+  whenAsked(agent, async () => {
+    await sleep(300); // the ban is still there at the first looks
+    await rulesFile(agent.stateDir).write({ validator: true, bans: [], ...rules });
+  });
+  const start = () => {
+    Object.assign(host, { wanted: true }).spawn();
+    Object.defineProperty(host.shows, 'wasStartedInHold', { enumerable: true, get: () => host.held && !!host.process });
+  };
+  const result = await agent.send(UPGRADE, {}, at('before:start_node', start));
+  expect([result.leftStopped, (await agent.service().stored()).state]).toEqual([state !== 'run', state]);
+  expect(host.process?.checksum).toBe(state === 'run' ? agent.target : undefined);
 });

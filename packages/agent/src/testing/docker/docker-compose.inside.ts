@@ -135,19 +135,20 @@ describe('a node of a Compose project', () => {
     },
   );
 
+  const banned = [{ binaryName: NODE, holder: 'standby', holderRuns: true }];
   it.each([
-    // A start under a ban does not count, because a start that counts ends the ban.
-    ['another node has its key', [{ binaryName: NODE, holder: 'standby', holderRuns: true }], 'it was stopped'],
-    ['nobody confirms that its key is unused', [], 'has not confirmed'],
-  ])('was stopped, and is not started again if %s', async (_, bans, why) => {
+    ['another node has its key', banned, 'standby has loaded', 'after:stop_node'],
+    ['another node has its key at its start', banned, 'standby has loaded', 'before:start_node'],
+    ['nobody confirms that its key is unused', [], 'has not confirmed', 'after:stop_node'],
+  ])('was stopped, and is not started again if %s', async (_, bans, why, point) => {
     await compose('stop');
     const startValidator = async () => {
       await rulesFile(join(node.folder, 'state')).write({ validator: true, bans });
       await startByHand();
     };
-    const result = await node.agent.upgrade(v2, { at: { 'after:stop_node': startValidator } });
+    const result = await node.agent.upgrade(v2, { at: { [point]: startValidator } });
     expect(result).toMatchObject({ ...COMPLETED, leftStopped: true, stoppedBecause: expect.stringContaining(why) });
-    expect(await node.containers()).toEqual([`${NODE} created`]);
+    expect(await node.containers()).toEqual([`${NODE} ${point === 'after:stop_node' ? 'created' : 'exited'}`]);
   });
 
   it.each([
