@@ -37,6 +37,7 @@ trap : INT
 while :; do
   if [ $version = v1 ] && [ -e halt ] && [ -z "$halted" ]; then
     halted=1
+    touch data/state # its last block, without which the agent takes the plan file for somebody else's
     echo '${JSON.stringify(PLAN)}' > data/upgrade-info.json
     echo 'UPGRADE "${PLAN.name}" NEEDED at height: ${PLAN.height}: '
   fi
