@@ -62,6 +62,16 @@ test.each([
   expect(watch('..........', { bystanders, isLatest: true, commandEndedAt: 0 })).toBe(expected);
 });
 
+test.each(['first', 'last'])('a validator that catches up and is listed %s hides no other', (place) => {
+  const validator = (name, status, height, awayAt) => ({
+    ...{ name, height, awayAt, signedAt: 0, stillMs: 0 },
+    signing: { unit: 'block', status, keys: null },
+  });
+  const both = [validator('returns', 'unknown', 1, 100_000), validator('silent', 'not_signing', 5, null)];
+  const bystanders = place === 'first' ? both : both.toReversed();
+  expect(watch('..........', { bystanders, isLatest: true, commandEndedAt: 0 })).toBe('regressed validator_cut_off');
+});
+
 test.each([
   ['applies ever older blocks', (beat) => [beat, 4 * beat], 'regressed fell_behind'],
   ['gains on its chain', (beat) => [9 * beat, -4 * beat], 'well'],

@@ -159,9 +159,13 @@ export function silencesValidator(
     signing.unit === 'block' && (height ?? Infinity) + 2 < (last?.nodeHeight ?? last?.height ?? 0);
   const hasNoBlocks = (one: Bystander): boolean => one.stillMs >= STILL_MS && isBehind(one);
   const isReturning = (one: Bystander): boolean => one.signing.status === 'unknown' && isBehind(one);
+  // A validator that has caught up first shows the blocks that it missed while it was away.
+  const dueSince = ({ signedAt, awayAt }: Bystander): number =>
+    Math.max(signedAt, Math.min(awayAt ?? 0, signedAt + input.policy.catchUpMs));
   const silenced = (input.bystanders ?? [])
     .filter(({ signedAt, signing }) => signedAt >= stoppedAt(input) - STALL_TOLERANCE_MS && !hasLostKeys(signing))
-    .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one) || isReturning(one));
+    .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one) || isReturning(one))
+    .sort((a, b) => dueSince(a) - dueSince(b));
   const victim = silenced.find(hasNoBlocks) ?? silenced[0];
   if (!last || !victim || isCatchingUp(last)) {
     const { validatorDoubt, silenceCountsFrom = 0, now } = input;
@@ -170,10 +174,8 @@ export function silencesValidator(
     return validatorDoubt ? { reason: validatorDoubt, hasNoBlocks: false, isCertain } : null;
   }
   const servesSince = (answered.findLast(isCatchingUp) ?? answered[0] ?? last).receivedAt;
-  // A validator that has caught up first shows the blocks that it missed while it was away.
-  const awayAt = Math.min(victim.awayAt ?? 0, victim.signedAt + input.policy.catchUpMs);
   const silentSince = Math.max(
-    hasNoBlocks(victim) ? input.now - victim.stillMs : Math.max(victim.signedAt, awayAt),
+    hasNoBlocks(victim) ? input.now - victim.stillMs : dueSince(victim),
     input.silenceCountsFrom ?? 0,
   );
   return {
