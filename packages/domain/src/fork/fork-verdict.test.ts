@@ -68,6 +68,7 @@ it('nodes that have crossed the fork and are behind the chain are not called fin
     severity: 'warning',
     sentence: 'The chain has continued, and val-1 is behind it on the new binary.',
   });
+  expect(evaluate([slow, { ...slow, name: 'val-2' }], 120, 0).verdict.sentence).toContain('val-1 (like 1 more) is');
 });
 
 describe('before the height', () => {
