@@ -1,10 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
-import { stopService, whyStaysDown } from '../lifecycle/stop-service.ts';
+import { followStartsInHold, stopService, whyStaysDown } from '../lifecycle/stop-service.ts';
 import { AT_FORK, at, STAYED_DOWN, validator } from '../testing/upgrade/validator-scene.ts';
 
 const { UPGRADE, COMPENSATE } = Operation;
@@ -188,7 +187,11 @@ it.each([
   stop();
   await ban();
   whenAsked(agent, async () => {
-    await sleep(300); // the ban is still there at the first looks
+    const looks = vi.fn(() => 0);
+    Object.defineProperty(agent, 'clockAheadMs', { get: looks });
+    // A start that waits reads the clock at each look, and one that gives up at the ban soon stops reading it.
+    await vi.waitUntil(() => looks.mock.calls.length > 20, { timeout: 30_000 });
+    Object.defineProperty(agent, 'clockAheadMs', { value: 0, writable: true });
     await rulesFile(agent.stateDir).write({ validator: true, bans: [], ...rules });
   });
   const start = () => {
@@ -198,4 +201,19 @@ it.each([
   const result = await agent.send(UPGRADE, {}, at('before:start_node', start));
   expect([result.leftStopped, (await agent.service().stored()).state]).toEqual([state !== 'run', state]);
   expect(host.process?.checksum).toBe(state === 'run' ? agent.target : undefined);
+});
+
+it.each([
+  ['a person', 'by_hand', 'restart'],
+  ['its ban', 'ban', 'duplicate_key'],
+])('a start that Docker cuts short, on a node that %s has stopped', async (_, purpose, state) => {
+  const service = (await validator()).agent.service();
+  const { runtime } = service.parts;
+  if (purpose === 'ban') await service.set('duplicate_key', 'standby');
+  await stopService(service, { purpose, holds: true, signal: AbortSignal.timeout(20_000) });
+  const status = { ...(await runtime.status()), state: 'running', wasStartedInHold: true };
+  Object.assign(runtime, { onStartInHold: vi.fn(), status: async () => status });
+  followStartsInHold(service);
+  await runtime.onStartInHold.mock.calls[0][0]();
+  expect((await service.stored()).state).toBe(state);
 });
