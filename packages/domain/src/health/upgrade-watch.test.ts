@@ -4,6 +4,7 @@ import { aChain, aRow, aSnapshot, ended } from '../testing/snapshot-builder.ts';
 import { DEFAULT_HEALTH_POLICY } from './health-input.ts';
 import { watchUpgrade } from './upgrade-watch.ts';
 
+const KEY = { identity: 'AA', count: 1 };
 const SHOWN = {
   '.': {},
   b: { syncStatus: 'syncing' },
@@ -11,9 +12,12 @@ const SHOWN = {
   u: { applicationHealth: 'degraded' },
   m: { signing: { status: 'not_signing', cause: 'it missed the last 5 blocks' } },
   i: { signing: { status: 'not_signing', ignoredKey: 'AA', keys: { identity: 'CC' } } },
+  k: { signing: { status: 'not_signing', standing: 'inactive', keys: { identity: 'CC', count: 1 }, signedAs: KEY } },
+  n: { signing: { status: 'not_signing', keys: { identity: '', count: 0 }, signedAs: KEY } },
   l: { lagging: true },
   h: { active: false, mainPid: null, stopped: true, applicationHealth: 'critical' },
   c: { active: false, mainPid: null, crashed: true, applicationHealth: 'critical' },
+  d: { active: false, applicationHealth: 'critical' },
   x: { active: false, mainPid: null, applicationHealth: 'critical' },
 };
 
@@ -46,6 +50,14 @@ test.each([
   ['..xxxxxxx', 'well'],
   ['..lllllll', 'regressed fell_behind'],
   ['..huuuuuuu', 'changed_by_hand'],
+  ['..ddhuuuuuuu', 'changed_by_hand'],
+  ['..xxhuuuuuuu', 'regressed health_regressed'],
+  ['..udhuuuuuuu', 'regressed health_regressed'],
+  ['..chuuuuuuu', 'regressed health_regressed'],
+  ['..mhkkk', 'changed_by_hand'],
+  ['..h......kkk', 'changed_by_hand'],
+  ['kkk', 'changed_by_hand'],
+  ['..nnn', 'regressed stopped_signing'],
   ['..uhuuuuuuu', 'regressed health_regressed'],
   ['..h......uuuuuuu', 'regressed health_regressed'],
 ])('heartbeats %s are %s', (letters, expected) => expect(watch(letters)).toBe(expected));

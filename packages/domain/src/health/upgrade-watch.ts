@@ -1,5 +1,5 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
-import { isSigningFault } from '../signing/signing-status.ts';
+import { hasLostKeys, isSigningFault } from '../signing/signing-status.ts';
 import { newRestarts } from './failed-criteria.ts';
 import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
@@ -43,7 +43,15 @@ export function watchUpgrade(input: WatchInput): WatchVerdict {
   const readings = input.readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
   const sorted = { ...input, readings };
   const verdict = bySymptoms(readings, sorted);
-  return verdict.kind === 'regressed' && beganByHand(readings, sorted) ? { kind: 'changed_by_hand' } : verdict;
+  if (verdict.kind !== 'regressed') return verdict;
+  const hasMoved = verdict.reason.code === 'stopped_signing' && wasGivenOtherKey(readings.at(-1));
+  return hasMoved || beganByHand(readings, sorted) ? { kind: 'changed_by_hand' } : verdict;
+}
+
+/** It passed its check with its key and has not crashed since, so a person has replaced that key, as after a failover. */
+function wasGivenOtherKey(reading: HealthReading | undefined): boolean {
+  const signing = reading?.signing;
+  return Boolean(signing?.keys?.count && signing.ignoredKey === undefined && hasLostKeys(signing));
 }
 
 /** Lost signing and lag take some heartbeats to show. */
@@ -53,8 +61,9 @@ const SHOWS_WITHIN_MS = 45_000;
 function beganByHand(readings: readonly HealthReading[], input: WatchInput): boolean {
   const isWell = (one: HealthReading): boolean =>
     hasMainProcess(one) && Object.values(FINDERS).every((find) => find(one, input) === null);
+  const isStopping = ({ active, crashed, mainPid }: HealthReading): boolean => !active && !crashed && Boolean(mainPid);
   const touched = readings.findLastIndex((one, index) => {
-    const before = readings[index - 1];
+    const before = readings.slice(0, index).findLast((earlier) => !isStopping(earlier));
     if (!before || one.receivedAt <= input.passedAt || !isWell(before)) return false;
     return one.stopped || (hasMainProcess(one) && one.mainPid !== before.mainPid && newRestarts([before, one]) === 0);
   });
