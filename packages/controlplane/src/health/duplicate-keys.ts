@@ -50,7 +50,7 @@ function sharedKeyFinding(keys: SharedKeys): Finding {
   const { holders } = keys;
   const ids = [...new Set(holders.map(({ nodeId }) => nodeId))];
   const [, secondLoadedAt = 0] = holders.map(({ loadedAt }) => loadedAt).sort((a, b) => b - a);
-  const hasStandby = holders.filter(({ state }) => state !== 'stopped').length < 2;
+  const hasStandby = holders.filter(({ state, isSeenStopped }) => state !== 'stopped' && !isSeenStopped).length < 2;
   const { advice, suffix } = dangerOf(holders);
   const dedupeKey = `${ids[0]}:${ids[1]}:${ids.length}${suffix}`;
   return {

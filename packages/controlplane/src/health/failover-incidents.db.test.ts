@@ -395,3 +395,15 @@ it('a standby whose release has ignored the key is paged for while it is down, u
   await standby.report(signs('--', { ...OTHER_KEY, localKeys: { ids: ['BB'] } }));
   expect(await page(), 'with its own key again').toBeUndefined();
 });
+
+it('an accepted standby is no news while an upgrade leaves it down, but is once it starts', async () => {
+  const { old, open } = await failedOver();
+  const duplicates = async () => (await open()).filter(({ category }) => category === 'duplicate_key');
+  const [reminder] = await duplicates();
+  await resolveIncident(fixture.db, { id: reminder.id, actor: 'key:ann' });
+  await old.set({ state: 'maintenance', maintenance_owner: randomUUID() });
+  await old.report(STOPPED);
+  expect(await duplicates()).toEqual([]);
+  await old.report({ ...STOPPED, inTransition: true });
+  expect(await duplicates()).toHaveLength(1);
+});

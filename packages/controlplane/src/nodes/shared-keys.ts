@@ -64,6 +64,7 @@ export async function loadHolders(db: Db, nodeIds: readonly string[]): Promise<M
                 when c.crashed then 'crashed'
                 when not ${isRecent} and ${WAS_IN_COMMAND} then 'starting' else 'stopped' end as state,
            ${isRecent} and not ${IS_UNREADABLE} as "isReporting",
+           ${isRecent} and not (${MAY_RUN} or c.crashed) as "isSeenStopped",
            (c.restart_times[1] > ${recently}) is true as "isRestarted",
            coalesce(extract(epoch from c.keys_loaded_at) * 1000, 0)::float8 as "loadedAt",
            (extract(epoch from c.updated_at) * 1000)::float8 as "reportedAt"

@@ -36,6 +36,8 @@ export interface KeyHolder {
   readonly binaryName: string;
   /** `loaded`: its running process names its keys. `starting`: it runs without doing so, starts, stops or is being upgraded. */
   readonly state: 'loaded' | 'starting' | 'crashed' | 'stopped';
+  /** It has just reported that it is stopped, even if `state` allows for the start that its upgrade may make. */
+  readonly isSeenStopped?: boolean;
   /** It has just been restarted after a crash, so a further crash does not keep it down either. */
   readonly isRestarted?: boolean;
   /** False if `state` is only the last that was heard. */
