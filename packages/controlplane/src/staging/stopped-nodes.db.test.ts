@@ -231,3 +231,28 @@ describe('a patch', () => {
     expect(precedents.get(chain.id)).toEqual({ completedAt, troubled: false });
   });
 });
+
+describe('a validator that its upgrade has left down', () => {
+  it.each([
+    ['for lack of a confirmation', { unconfirmed: 1 }, 'L', ['false', 'true', 'true']],
+    ['for lack of a confirmation, while its standby signs', { unconfirmed: 1 }, 'K', ['true', 'true', 'true']],
+    ['because a person had stopped it', {}, 'L', ['true', 'true', 'true']],
+  ])('%s', async (_, params, key, expected) => {
+    const { chain, b, succeed } = await pair({ key });
+    const patch = await chain.start('v1.0.1', 'c');
+    await succeed(patch, b, true);
+    await sql(
+      `update rollout_nodes set status_reason = 'left_stopped', status_reason_params = $2 where node_id = $1`,
+      b,
+      params,
+    );
+    await succeed(patch);
+    await chain.settle();
+    const whileDown = await succeeded(patch);
+    await sql('update node_components set active = true where node_id = $1', b);
+    const started = await succeeded(patch);
+    await sql('update nodes set height_grew_at = now() where id = $1', b);
+    await sql('update node_components set active = false where node_id = $1', b);
+    expect([whileDown, started, await succeeded(patch)]).toEqual(expected);
+  });
+});

@@ -217,6 +217,11 @@ it('a node that was stopped is upgraded, left stopped, and not validated', async
   expect(node.state).toBe('healthy');
 });
 
+it.each([true, false])('records whether a node was left stopped for lack of a confirmation: %s', async (is) => {
+  lab.script.agent = () => ({ outcome: 'completed', leftStopped: true, keyUnconfirmed: is });
+  expect((await attempt()).row.status_reason_params).toEqual(is ? { unconfirmed: 1 } : {});
+});
+
 it('skip_validation: succeeds without a health check, and records that', async () => {
   lab.script.health = () => UNHEALTHY;
   const { row } = await attempt({ skip_validation: true });

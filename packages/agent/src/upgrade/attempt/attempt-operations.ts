@@ -278,8 +278,10 @@ export class AttemptOperations {
     }
     // A node that was stopped only after its start still gets its health check, which waits for it.
     const isToBeChecked = outcome === 'completed' && record.progress.wasStarted;
-    const stoppedBecause = isToBeChecked ? '' : (whyDown(await serviceOf(this.#environment, component).stored()) ?? '');
-    Object.assign(result, { leftStopped: stoppedBecause !== '', stoppedBecause });
+    const intent = isToBeChecked ? null : await serviceOf(this.#environment, component).stored();
+    const stoppedBecause = (intent && whyDown(intent)) ?? '';
+    const keyUnconfirmed = intent?.state === 'unconfirmed';
+    Object.assign(result, { leftStopped: stoppedBecause !== '', stoppedBecause, keyUnconfirmed });
     if (outcome === 'completed') {
       const attempt = { configFiles: request.configFiles, backupDir: backupDirOf(component, record.attemptId) };
       Object.assign(result, await writtenConfigs(store, attempt, result.configChecksums));

@@ -38,8 +38,10 @@ async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise
   const stopped = attempts.filter(({ row }) => row.left_stopped).map(({ ref }) => ref);
   const commands = stopped.length === 0 ? null : await findCommands(tx, stopped, 'UPGRADE');
   const reasonOf = ({ row }: Attempt): Reason => {
-    const why = whyLeftDown(commands?.get(row.node_id) ?? null);
-    if (row.left_stopped) return reason('left_stopped', why ? { why } : {});
+    const command = commands?.get(row.node_id) ?? null;
+    const [why, isUnconfirmed] = [whyLeftDown(command), resultOf(command)?.keyUnconfirmed];
+    if (row.left_stopped)
+      return reason('left_stopped', { ...(why && { why }), ...(isUnconfirmed && { unconfirmed: 1 }) });
     const validation = validations.get(row.node_id);
     if (row.host_rollout_ids?.includes(row.rollout_id) === false) return reason('other_components_changed');
     if (!validation) return reason('validation_skipped');

@@ -4,12 +4,12 @@ import { type OutcomeFacts, rolloutConditions } from '@hoodcloud/domain/rollout/
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { conditionView, storedReason, waitingView } from '../../http/views.ts';
-import { DOWN_AS } from '../../nodes/down-as.ts';
+import { DOWN_AS, IS_REPLACED } from '../../nodes/down-as.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 
 export interface OutcomeRow extends RolloutRow {
   readonly regressed: { readonly node: string; readonly why: Reason } | null;
-  readonly isBehindFork: boolean;
+  readonly lacksNode: boolean;
 }
 
 /** The first node that went wrong after the check of the attempt whose release it still has. */
@@ -30,16 +30,23 @@ const IS_BEHIND_FORK = sql<boolean>`(rollouts.activation <> 'rollout' and rollou
      and n.removed_at is null and coalesce(n.height, 0) <= rollouts.start_at_height + 1
      and (c.active or c.crashed) and (${DOWN_AS}) is distinct from 'standby'))`;
 
+/** It has left a node down that nobody had stopped, and neither that node nor another with its key has run since. */
+const IS_HELD_DOWN = sql<boolean>`rollouts.id in (
+  select rn.rollout_id from node_components c join nodes n on n.id = c.node_id
+    join rollout_nodes rn on rn.node_id = n.id join rollouts o on o.id = rn.rollout_id and o.binary_name = c.binary_name
+   where not c.active and rn.status_reason = 'left_stopped' and rn.status_reason_params ? 'unconfirmed'
+     and n.removed_at is null and (n.height_grew_at > rn.ended_at) is not true and not ${IS_REPLACED})`;
+
 /** Selects rollouts with all that their conditions depend on. */
 export function selectOutcomes(db: Db) {
   return db
     .selectFrom('rollouts')
     .selectAll()
-    .select([REGRESSED.as('regressed'), IS_BEHIND_FORK.as('isBehindFork')]);
+    .select([REGRESSED.as('regressed'), sql<boolean>`${IS_BEHIND_FORK} or ${IS_HELD_DOWN}`.as('lacksNode')]);
 }
 
 /** The facts as of the rollout's last evaluation. */
-export function outcomeFacts({ regressed, isBehindFork, ...row }: OutcomeRow): OutcomeFacts {
+export function outcomeFacts({ regressed, lacksNode, ...row }: OutcomeRow): OutcomeFacts {
   const statusReason = storedReason(row.status_reason, row.status_reason_params);
   return {
     status: row.status,
@@ -48,7 +55,7 @@ export function outcomeFacts({ regressed, isBehindFork, ...row }: OutcomeRow): O
     failedNodes: row.failed_nodes || Number(statusReason?.params.failed ?? 0),
     waitingFor: waitingView(row.last_decision)?.reasons ?? [],
     isBusy: false,
-    isBehindFork,
+    lacksNode,
     regression: regressed && reason('upgrade_regressed', { node: regressed.node, why: messageOf(regressed.why) }),
   };
 }

@@ -15,8 +15,8 @@ export interface OutcomeFacts {
   readonly isBusy: boolean;
   /** A node that has the release went wrong after its health check. */
   readonly regression: Reason | null;
-  /** A node that should run was down at the fork, and has not crossed it yet. */
-  readonly isBehindFork?: boolean;
+  /** A node that should run was down at the fork or was kept down by its agent, and has not run the release yet. */
+  readonly lacksNode?: boolean;
 }
 
 export type RolloutConditions = Readonly<Record<'Succeeded' | 'NeedsOperator', Condition>>;
@@ -31,11 +31,11 @@ export function rolloutConditions(facts: OutcomeFacts): RolloutConditions {
   return { Succeeded: succeeded(facts), NeedsOperator: needsOperator(facts) };
 }
 
-function succeeded({ status, statusReason, failedNodes, isBusy, regression, isBehindFork }: OutcomeFacts): Condition {
+function succeeded({ status, statusReason, failedNodes, isBusy, regression, lacksNode }: OutcomeFacts): Condition {
   if (isBusy || !isEndedRollout(status)) return { status: 'unknown', reason: null };
   if (status !== 'completed' || failedNodes > 0) return { status: 'false', reason: statusReason };
   if (regression) return { status: 'false', reason: regression };
-  return { status: isBehindFork || statusReason?.params.not_upgraded ? 'false' : 'true', reason: statusReason };
+  return { status: lacksNode || statusReason?.params.not_upgraded ? 'false' : 'true', reason: statusReason };
 }
 
 function needsOperator({ status, statusReason, waitingFor, isBusy }: OutcomeFacts): Condition {
@@ -49,7 +49,7 @@ function needsOperator({ status, statusReason, waitingFor, isBusy }: OutcomeFact
 
 /** Whether it did not succeed for more than skipped nodes. A pinned or offline node says nothing about the release. */
 export function castsDoubtOnRelease(facts: OutcomeFacts): boolean {
-  return succeeded({ ...facts, statusReason: null, isBehindFork: false }).status === 'false';
+  return succeeded({ ...facts, statusReason: null, lacksNode: false }).status === 'false';
 }
 
 /** Brings stored facts up to date. Whoever has just sent a retry or a resume must not get the answer from before it. */

@@ -3024,6 +3024,13 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   stoppedBecause: string;
 
   /**
+   * Nobody wanted it down: the control plane has not confirmed that its key is unused.
+   *
+   * @generated from field: bool key_unconfirmed = 41;
+   */
+  keyUnconfirmed: boolean;
+
+  /**
    * @generated from field: repeated hoodcloud.agent.v1.StepRecord steps = 11;
    */
   steps: StepRecord[];
