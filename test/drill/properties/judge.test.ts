@@ -159,6 +159,13 @@ const PLANTED = [
     (sample) =>
       said({ incidents: [{ ...INCIDENT, id: `${sample.at > 60}`, summary: 'rpc was not seen to stop' }] })(sample),
   ],
+  [
+    'accepted-page-returns',
+    (sample) =>
+      said({ incidents: [{ ...INCIDENT, id: sample.at > 60 ? 'B' : 'A', category: 'duplicate_key' }] })(sample),
+    command({ text: 'hoodctl incident resolve A' }),
+    command({ text: 'hoodctl incident resolve B' }),
+  ],
   ['page-invents-a-start', said({ incidents: [{ ...INCIDENT, node: 'old', summary: 'old started at boot with it' }] })],
   [
     'page-invents-a-halt',

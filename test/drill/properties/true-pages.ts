@@ -113,6 +113,13 @@ export const truePages: Property = {
         .filter((incident) => incident.summary.includes('was not seen to stop') && repeatsEarlier(now, incident))
         .map(({ id, summary }) => [id, `this was paged before, and called resolved: ${summary}`]),
   }),
+  'accepted-page-returns': whileHeard({
+    seconds: 0,
+    find: (now) =>
+      (now.sample.said?.incidents ?? [])
+        .filter((incident) => incident.category === 'duplicate_key' && wasAccepted(now, incident))
+        .map(({ id, summary }) => [id, `a person has resolved this, and no other node has had the key: ${summary}`]),
+  }),
   'page-invents-a-start': whileHeard({
     seconds: 0,
     find: (now) =>
@@ -180,6 +187,21 @@ function hasRunSinceFailover({ history: { samples, validatorKey } }: Instant, no
 function repeatsEarlier(now: Instant, { id, summary }: Incident): boolean {
   for (let then = now.previous; then && now.sample.at - then.sample.at < PAGE_SECONDS; then = then.previous) {
     if (then.sample.said?.incidents.some((one) => one.id !== id && one.summary === summary)) return true;
+  }
+  return false;
+}
+
+/** Whether a person has resolved an incident with the same text, and only one node has run with the key since. */
+function wasAccepted(now: Instant, { id, summary }: Incident): boolean {
+  const resolved = now.history.deeds.findLast(
+    ({ at, text }) => at < now.sample.at && text.includes('incident resolve'),
+  );
+  if (resolved === undefined || resolved.text.includes(id)) return false;
+  const signers = new Set<string>();
+  for (let then: Instant | undefined = now; then; then = then.previous) {
+    for (const name of then.signers) signers.add(name);
+    const earlier = then.sample.said?.incidents.find((one) => resolved.text.includes(one.id));
+    if (earlier) return earlier.summary === summary && signers.size < 2;
   }
   return false;
 }

@@ -7,12 +7,17 @@ import type { Run } from './run.ts';
 
 const FILES = ['config/priv_validator_key.json', 'data/priv_validator_state.json'];
 
-/** Moves the key to the standby for good. @param takeDown the script that ends the validator */
-export async function failOver(run: Run, takeDown: string): Promise<void> {
+/**
+ * Moves the key to the standby.
+ * @param takeDown the script that ends the validator
+ * @returns what to call when the validator is wanted again
+ */
+export async function failOver(run: Run, takeDown: string): Promise<() => void> {
   const end = run.declare('interrupted', 'validator');
-  await retireValidator(run, takeDown);
+  const endStop = await retireValidator(run, takeDown);
   await promoteStandby(run);
   end();
+  return endStop;
 }
 
 /** For `equip`: after a boot, only the validator's agent could start it. */
@@ -21,10 +26,10 @@ export async function disableValidator(host: Host, runtime: Runtime): Promise<st
   return '';
 }
 
-export async function retireValidator(run: Run, takeDown: string): Promise<void> {
+export async function retireValidator(run: Run, takeDown: string): Promise<() => void> {
   await run.fleet.host('validator').sh(takeDown);
   await run.needs('the validator to be down', ({ nodes }) => nodes.validator?.process === null, 20);
-  run.declare('stopped', 'validator');
+  return run.declare('stopped', 'validator');
 }
 
 /** It reads the validator's disk, so that host may be off. @returns the exit code of the start */
