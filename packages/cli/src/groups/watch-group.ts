@@ -27,8 +27,10 @@ export function groupExitCode(
       const outcomes = components.map((one) => conditionOf('Succeeded', one));
       return groupSucceeded(status, why, outcomes).status === 'true' ? EXIT.done : EXIT.failed;
     }
-    case 'rolled_back':
-      return wanted === 'upgrade' || why?.params.after_failure ? EXIT.failed : EXIT.done;
+    case 'rolled_back': {
+      const keepsNodeDown = components.some((one) => conditionOf('Succeeded', one).reason?.params.keeps_node_down);
+      return wanted === 'upgrade' || why?.params.after_failure || keepsNodeDown ? EXIT.failed : EXIT.done;
+    }
     case 'partial':
     case 'failed':
     case 'canceled':

@@ -1,4 +1,6 @@
+import { rolloutConditions } from '@hoodcloud/domain/rollout/decide/rollout-conditions';
 import { expect, it } from 'vitest';
+import { groupExitCode } from '../groups/watch-group.ts';
 import { renderRollout } from '../rollouts/rollout-text.ts';
 import { ROLLOUT_ID, reasonView, rolloutNodeView, rolloutView } from '../testing/sample-views.ts';
 import { afterCheckText, costText, outcomeOf } from './rollout-outcome.ts';
@@ -77,4 +79,16 @@ it('asks only for a resume once the failures of a pause have been retried', () =
     sentence: expect.stringContaining('retried since'),
     next: `hoodctl rollout nodes ${ROLLOUT_ID}   (see how the retries have ended, then resume)`,
   });
+});
+
+it.each([
+  [false, 0],
+  [true, 1],
+])('a rollback that keeps a node down that nobody has stopped: %s', (lacksNode, exitCode) => {
+  const [status, statusReason] = ['rolled_back', reasonView('rollback_completed', { count: 1 })];
+  const facts = { status, statusReason, failedNodes: 0, waitingFor: [], isBusy: false, regression: null, lacksNode };
+  const conditions = Object.entries(rolloutConditions(facts)).map(([type, condition]) => ({ type, ...condition }));
+  const rollout = rolloutView({ status, status_reason: statusReason, conditions });
+  expect(outcomeOf(rollout, 'rollback')?.exitCode).toBe(exitCode);
+  expect(groupExitCode({ status, components: [rollout] }, 'rollback')).toBe(exitCode);
 });

@@ -35,6 +35,8 @@ export function outcomeOf(
   const next = `hoodctl rollout nodes ${rollout.id}`;
   // After a retry, the reason is a moment ahead of the status.
   if (rollout.status === 'rolled_back' || reason?.code === 'rollback_completed') {
+    if (reason?.params.keeps_node_down)
+      return { exitCode: EXIT.failed, sentence: `Rolled back with problems.${why}`, next };
     return { exitCode: wanted === 'rollback' ? EXIT.done : EXIT.failed, sentence: `Rolled back.${why}`, next: null };
   }
   const retry = reason?.params.not_upgraded ? `hoodctl rollout retry ${rollout.id} NODE` : next;

@@ -33,6 +33,9 @@ export function rolloutConditions(facts: OutcomeFacts): RolloutConditions {
 
 function succeeded({ status, statusReason, failedNodes, isBusy, regression, lacksNode }: OutcomeFacts): Condition {
   if (isBusy || !isEndedRollout(status)) return { status: 'unknown', reason: null };
+  // The command that asked for a rollback counts it as done, unless it hears of this.
+  if (status === 'rolled_back' && lacksNode && statusReason)
+    return { status: 'false', reason: { ...statusReason, params: { ...statusReason.params, keeps_node_down: 1 } } };
   if (status !== 'completed' || failedNodes > 0) return { status: 'false', reason: statusReason };
   if (regression) return { status: 'false', reason: regression };
   return { status: lacksNode || statusReason?.params.not_upgraded ? 'false' : 'true', reason: statusReason };
