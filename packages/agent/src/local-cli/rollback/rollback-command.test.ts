@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { nodeStop } from '../../app/node-commands.ts';
+import { intentFile } from '../../lifecycle/state-file.ts';
 import { lockAgent } from '../../state/agent-lock.ts';
 import { writeFiles } from '../../testing/chain-data.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
@@ -136,3 +138,15 @@ it.each(['runs', 'crashes'] as const)(
     expect(said.at(-1)).toMatch(/✓ node runs v1/);
   },
 );
+
+it.each([
+  ['stopped', 0, /^✓ .* left stopped because it was stopped/],
+  ['unconfirmed', 1, /^✗ .* left stopped because .* has not confirmed/],
+])('says why a node that is %s stays down, and exits with %d', async (state, exitCode, text) => {
+  await host.startAgent();
+  await host.upgrade('attempt-1');
+  await host.stopAgent();
+  await nodeStop(host.config, 'node', true);
+  await intentFile(host.config.state_dir, 'node').write({ state, sinceMs: Date.now() });
+  expect([await rollBack({ yes: true }), said.at(-1)]).toEqual([exitCode, expect.stringMatching(text)]);
+});

@@ -21,7 +21,7 @@ export interface RollbackOptions {
 
 /**
  * `hoodcloud-agent rollback`: shows the plan, asks for confirmation and restores the local backup. Needs no network.
- * @returns 0 if the earlier version runs again or this was a dry run, otherwise 1
+ * @returns 0 if the earlier version runs again or is meant to stay down, or this was a dry run, otherwise 1
  * @throws AgentError if the rollback cannot start; `not_agreed` if it was not confirmed
  */
 export async function rollbackCommand(config: AgentConfig, options: RollbackOptions, io: Terminal): Promise<number> {
@@ -46,7 +46,7 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
   const done = didRollBack(preview, result);
   if (options.json) io.out(JSON.stringify(toJson(CommandResultSchema, result, { useProtoFieldName: true }), null, 2));
   else io.out(resultText(oneLineIn(preview), oneLineIn(result), done));
-  return done ? 0 : 1;
+  return done && !result.keyUnconfirmed ? 0 : 1;
 }
 
 /** @throws AgentError `unknown_component` */
@@ -131,7 +131,10 @@ function dataText(
 
 function resultText({ binary_name, to }: RollbackPreview, result: CommandResult, done: boolean): string {
   const down = result.downtimeMs > 0 ? `, ${(result.downtimeMs / 1000).toFixed(1)} s from stop to process start` : '';
-  if (done && result.leftStopped) return `✓ ${binary_name} is ${versionText(to)} again, left stopped as it was.`;
+  if (done && result.leftStopped) {
+    const why = result.stoppedBecause ? `because ${result.stoppedBecause}` : 'as it was';
+    return `${result.keyUnconfirmed ? '✗' : '✓'} ${binary_name} is ${versionText(to)} again, left stopped ${why}.`;
+  }
   if (done) return `✓ ${binary_name} runs ${versionText(to)} again${down}.`;
   if (result.outcome === Outcome.ROLLED_BACK) {
     return `✗ The rollback failed and was undone: ${result.errorMessage}`;
