@@ -30,12 +30,15 @@ const IS_BEHIND_FORK = sql<boolean>`(rollouts.activation <> 'rollout' and rollou
      and n.removed_at is null and coalesce(n.height, 0) <= rollouts.start_at_height + 1
      and (c.active or c.crashed) and (${DOWN_AS}) is distinct from 'standby'))`;
 
-/** It has left a node down that nobody had stopped, and neither that node nor another with its key has run since. */
-const IS_HELD_DOWN = sql<boolean>`rollouts.id in (
+/**
+ * It has left a node down that nobody had stopped, and neither that node nor another with its key has run since. Its
+ * summary then names that node, so other rollouts are spared the search.
+ */
+const IS_HELD_DOWN = sql<boolean>`((rollouts.status_reason_params ? 'detail') is true and rollouts.id in (
   select rn.rollout_id from node_components c join nodes n on n.id = c.node_id
     join rollout_nodes rn on rn.node_id = n.id join rollouts o on o.id = rn.rollout_id and o.binary_name = c.binary_name
    where not c.active and rn.status_reason = 'left_stopped' and rn.status_reason_params ? 'unconfirmed'
-     and n.removed_at is null and (n.height_grew_at > rn.ended_at) is not true and not ${IS_REPLACED})`;
+     and n.removed_at is null and (n.height_grew_at > rn.ended_at) is not true and not ${IS_REPLACED}))`;
 
 /** Selects rollouts with all that their conditions depend on. */
 export function selectOutcomes(db: Db) {
