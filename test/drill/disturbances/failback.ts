@@ -11,7 +11,7 @@ const STOP = 'hoodcloud-agent stop-node forkd';
 const START = ['hoodcloud-agent', 'start-node', 'forkd'];
 
 /**
- * The standby signs through the upgrade. It then hangs briefly, so the operator fails back and gives it its own key
+ * The standby signs through the upgrade. It then hangs, so the operator fails back and gives it its own key
  * again. Each incident is resolved where the manual says so.
  */
 export const disturbance: Disturbance = {
@@ -28,7 +28,7 @@ export const disturbance: Disturbance = {
     return async () => {
       await standby.sh('pkill -STOP -x forkd');
       await run.sees(40, ({ said }) => said?.rollout?.nodes.standby !== 'succeeded');
-      await standby.sh(`pkill -CONT -x forkd; ${STOP}`);
+      await standby.sh(STOP);
       await run.needs('the standby to be down', ({ nodes }) => nodes.standby?.process === null, 20);
       const ends = [run.declare('stopped', 'standby'), run.declare('rekeyed', 'standby')];
       await standby.sh(`cat /srv/own-key >${KEY}`);
