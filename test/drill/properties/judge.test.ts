@@ -93,6 +93,15 @@ const PLANTED = [
   ['called-not-signing', said({ validatorsNotSigning: 1 }), {}, span('blind')],
   ['wrong-version', shownAs({ version: 'v1.0.0' })],
   ['called-rolled-back', rollout({ status: 'rolled_back' })],
+  [
+    'overtook-a-sentry',
+    (sample) => {
+      sample.nodes.sentry = { ...sample.nodes.rpc };
+      rpc({ release: 'v1.0.0' })(sample);
+    },
+    { ...span('going-back'), scenario: 'systemd,rollback,good' },
+    { scenario: 'systemd,local-rollback,good' },
+  ],
   ['passed-a-bad-release', (sample) => rpc({ process: `${Math.floor(sample.at / 40)}` })(sample), BAD],
   [
     'passed-a-refusing-sentry',

@@ -57,6 +57,15 @@ export const trueWords: Property = {
     const rollout = sample.said?.rollout;
     return rollout?.status === 'rolled_back' && rollout.version === release && `runs ${release} after its rollback`;
   }),
+  // The plan of a rollback promises that order.
+  'overtook-a-sentry': forEachNode(0, (now, name, { release }) => {
+    const { said, nodes } = now.sample;
+    const version = said?.rollout?.version;
+    const isBack = release !== null && release !== version && now.past(name).release === version;
+    const isPlain = now.history.scenario.includes(',rollback,') && now.was('going-back') && !now.was('disturbed');
+    const sentry = Object.keys(nodes).find((one) => one.startsWith('sentry') && nodes[one]?.release === version);
+    return isBack && isPlain && !name.startsWith('sentry') && sentry && `was rolled back before ${sentry}`;
+  }),
   'passed-a-bad-release': aboutNodes(badlyOffAs('succeeded')),
 
   // Such a sentry follows the chain, and the validator signs through the other one until that is upgraded too.

@@ -70,6 +70,17 @@ describe('a running rollback', () => {
     expect(reported(decideNext(snapshot, now))).toMatch(`run ${started} `);
   });
 
+  test.each([
+    [1_000, /^wait /],
+    [30_000, /^run validator#2 /],
+  ])('lets no other node overtake a sentry %d ms after the last sentry is back', (ago, expected) => {
+    const fleet = [aNode('one', { nodeType: 'sentry' }), aNode('two', { nodeType: 'sentry', busyWithRolloutId: 'x' })];
+    const nodes = [returned('one', 'rolled_back'), due('two', 900), due('validator', 100)];
+    const decision = decideNext(aSnapshot({ rollout: back, nodes, fleet, controls: [ordered] }), 4_000 + ago);
+    expect(reported(decision)).toMatch(expected);
+    if (decision.kind === 'wait') expect(decision.until).toBe(34_000);
+  });
+
   test('begins the next batch when the one before has ended, healthy again', () => {
     const validating = inFlight('b', { status: 'validating', attemptCount: 2, requestedAttempt: 2, startedAt: 3_000 });
     const nodes = [returned('a', 'rolled_back'), validating, due('c', 200)];

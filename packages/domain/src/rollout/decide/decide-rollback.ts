@@ -45,6 +45,14 @@ function failurePause({ snapshot: { nodes }, controls: { rollback, resume, force
   return hasFailed && nodes.some((row) => row.status !== 'failed' && wantsRollback(row)) ? rollbackFailed(nodes) : null;
 }
 
+/** A budget counts a sentry as away for some heartbeats after its check, and the next one must not lose its turn for that. */
+const SETTLING_MS = 30_000;
+
+function lastSentryBackAt({ snapshot: { nodes, fleet } }: DecisionContext): number {
+  const back = nodes.filter((row) => row.status === 'rolled_back' && goesFirst(fleet.get(row.nodeId)));
+  return back.reduce((last, { endedAt }) => Math.max(last, endedAt ?? last), Number.NEGATIVE_INFINITY);
+}
+
 /** The rows that start now, of those that want a rollback. */
 function selectBatch(context: DecisionContext, rows: readonly RolloutNodeFacts[]): GateSelection {
   const { snapshot, now } = context;
@@ -61,6 +69,9 @@ function selectBatch(context: DecisionContext, rows: readonly RolloutNodeFacts[]
     .map(({ row }): StartCandidate => ({ row, purpose: 'rollback' }));
   const selection = selectStarts(candidates, context);
   const sentries = selection.chosen.filter(({ nodeId }) => goesFirst(snapshot.fleet.get(nodeId)));
+  const isBlocked = sentries.length === 0 && candidates.some(({ row }) => goesFirst(snapshot.fleet.get(row.nodeId)));
+  const settledAt = isBlocked ? lastSentryBackAt(context) + SETTLING_MS : 0;
+  if (now < settledAt) return { ...selection, chosen: [], until: Math.min(settledAt, selection.until ?? settledAt) };
   return { ...selection, chosen: (sentries.length > 0 ? sentries : selection.chosen).slice(0, freeSlots(context)) };
 }
 
