@@ -407,3 +407,17 @@ it('an accepted standby is no news while an upgrade leaves it down, but is once 
   await old.report({ ...STOPPED, inTransition: true });
   expect(await duplicates()).toHaveLength(1);
 });
+
+it.each([
+  [{ unconfirmed: 1 }, 'run hoodcloud-agent start-node'],
+  [{}, 'Read its log'],
+])('the page for a validator that its upgrade has left down with %o says: %s', async (params, advice) => {
+  const node = await aNode();
+  await node.report(signs('SS'));
+  await node.report(STOPPED);
+  await insertRolloutNode(fixture.db, await insertRollout(fixture.db, { status: 'completed' }), node.nodeId, {
+    ...{ status: 'succeeded', status_reason: 'left_stopped', status_reason_params: JSON.stringify(params) },
+    ended_at: new Date(),
+  });
+  expect(await node.incidents()).toMatchObject([{ summary: expect.stringContaining(advice) }]);
+});

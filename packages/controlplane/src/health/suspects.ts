@@ -1,7 +1,7 @@
 import type { DownAs } from '@hoodcloud/domain/node/down-as';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
-import { DOWN_AS, IS_IN_HALT_RESTART, IS_REPLACED, IS_STOPPED_IN_CHECK } from '../nodes/down-as.ts';
+import { DOWN_AS, IS_IN_HALT_RESTART, IS_REPLACED, IS_STOPPED_IN_CHECK, WAS_KEPT_DOWN } from '../nodes/down-as.ts';
 import { onlineAt } from '../nodes/liveness.ts';
 import { loadConditions, mayBeUnwell, type ObservedNode } from '../nodes/node-conditions.ts';
 
@@ -14,6 +14,8 @@ export interface Suspect extends ObservedNode {
   /** It is armed for a fork that its chain has reached, and no attempt has begun. */
   readonly isSwapDue: boolean;
   readonly isReplaced: boolean;
+  /** Its agent has not started it after an upgrade, although nobody had stopped it. */
+  readonly wasKeptDown: boolean;
   readonly downAs: DownAs | null;
   /** Also while the watch after its upgrade is about to page. */
   readonly hasUpgradePage: boolean;
@@ -35,6 +37,7 @@ export async function loadSuspects(db: Db, now: Date): Promise<Suspect[]> {
   const more = sql`
     n.state = 'maintenance' and not ${IS_STOPPED_IN_CHECK} as "inMaintenance", ${IS_REPLACED} as "isReplaced",
     ${DOWN_AS} as "downAs",
+    n.state = 'down' and exists (select from rollout_nodes rn where rn.node_id = n.id and ${WAS_KEPT_DOWN}) as "wasKeptDown",
     ${HAS_UPGRADE_PAGE} or n.id in (
       select node_id from health_validations where watch_reason is not null and watch_until is not null) as "hasUpgradePage",
     n.pending_approval or n.moved_out_at is not null as "isGuest",

@@ -204,7 +204,7 @@ function timingOf(validator: Validator, { haltedChains }: Surroundings): Pick<Fi
 }
 
 function adviceOf(
-  { name: node, signing }: Validator,
+  { name: node, signing, wasKeptDown }: Validator,
   hasNoBlocks: boolean,
   { holder, successor, silent, later, awaited }: Rivals,
 ): string {
@@ -220,9 +220,12 @@ function adviceOf(
   const peers = hasNoBlocks
     ? 'If it has no peers although its sentries work, restart it, because it may have given up on them. '
     : '';
+  const first = wasKeptDown
+    ? 'Its upgrade has left it down, because nothing confirmed that its key is unused. Make sure that no other node signs, and run hoodcloud-agent start-node on its host.'
+    : 'Read its log.';
   const next =
     awaited.length === 0
-      ? 'Read its log.'
+      ? first
       : `Its agent does not start it, because its key may be in use on ${someNames(awaited)}. Make sure that no other node signs. Then, once the upgrade has left ${node} down, run hoodcloud-agent start-node --force on its host.`;
   if (holder) return warning(holder, 'taken over its');
   if (later && !silent && !hasNoBlocks && awaited.length === 0)

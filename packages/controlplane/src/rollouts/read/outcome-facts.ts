@@ -4,7 +4,7 @@ import { type OutcomeFacts, rolloutConditions } from '@hoodcloud/domain/rollout/
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { conditionView, storedReason, waitingView } from '../../http/views.ts';
-import { DOWN_AS, IS_REPLACED } from '../../nodes/down-as.ts';
+import { DOWN_AS, IS_REPLACED, WAS_KEPT_DOWN } from '../../nodes/down-as.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 
 export interface OutcomeRow extends RolloutRow {
@@ -34,18 +34,17 @@ const IS_BEHIND_FORK = sql<boolean>`(rollouts.activation <> 'rollout' and rollou
  * It has left a node down that nobody had stopped, and neither that node nor another with its key has run since. Its
  * summary then names that node, so other rollouts are spared the search.
  */
-const IS_HELD_DOWN = sql<boolean>`((rollouts.status_reason_params ? 'detail') is true and rollouts.id in (
+const KEEPS_NODE_DOWN = sql<boolean>`((rollouts.status_reason_params ? 'detail') is true and rollouts.id in (
   select rn.rollout_id from node_components c join nodes n on n.id = c.node_id
     join rollout_nodes rn on rn.node_id = n.id join rollouts o on o.id = rn.rollout_id and o.binary_name = c.binary_name
-   where not c.active and rn.status_reason = 'left_stopped' and rn.status_reason_params ? 'unconfirmed'
-     and n.removed_at is null and (n.height_grew_at > rn.ended_at) is not true and not ${IS_REPLACED}))`;
+   where not c.active and ${WAS_KEPT_DOWN} and n.removed_at is null and not ${IS_REPLACED}))`;
 
 /** Selects rollouts with all that their conditions depend on. */
 export function selectOutcomes(db: Db) {
   return db
     .selectFrom('rollouts')
     .selectAll()
-    .select([REGRESSED.as('regressed'), sql<boolean>`${IS_BEHIND_FORK} or ${IS_HELD_DOWN}`.as('lacksNode')]);
+    .select([REGRESSED.as('regressed'), sql<boolean>`${IS_BEHIND_FORK} or ${KEEPS_NODE_DOWN}`.as('lacksNode')]);
 }
 
 /** The facts as of the rollout's last evaluation. */
