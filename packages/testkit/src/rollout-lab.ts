@@ -46,7 +46,7 @@ export type ScriptedAnswer =
       readonly outcome: OperationOutcome;
       readonly error?: string;
       readonly leftStopped?: boolean;
-      readonly keyUnconfirmed?: boolean;
+      readonly stoppedAs?: string;
       /** Actions the agent did, each in so many milliseconds. */
       readonly steps?: readonly { readonly name: string; readonly result: string; readonly durationMs: number }[];
     };
@@ -377,7 +377,7 @@ export class RolloutLab {
       installed_checksum: checksum,
       running_checksum: answer.leftStopped ? '' : checksum,
       left_stopped: answer.leftStopped ?? false,
-      key_unconfirmed: answer.keyUnconfirmed ?? false,
+      stopped_as: answer.stoppedAs ?? '',
       log_tail: answer.error ? [answer.error] : [],
       downtime_ms: 42,
       steps: (answer.steps ?? []).map(({ name, result: became, durationMs }) => ({

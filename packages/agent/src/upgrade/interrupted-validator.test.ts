@@ -44,7 +44,7 @@ const answer = (agent, rules) =>
 async function afterResume(agent) {
   const result = await agent.resume();
   const { state, asksUntilMs } = await agent.service().stored();
-  expect(result).toMatchObject({ leftStopped: state !== 'run', keyUnconfirmed: state === 'unconfirmed' });
+  expect(result).toMatchObject({ leftStopped: state !== 'run', stoppedAs: state === 'run' ? '' : state });
   expect(asksUntilMs).toBeUndefined();
   return [state, agent.starts()];
 }

@@ -409,7 +409,7 @@ it('an accepted standby is no news while an upgrade leaves it down, but is once 
 });
 
 it.each([
-  [{ unconfirmed: 1 }, 'run hoodcloud-agent start-node'],
+  [{ kept_down: 1 }, 'run hoodcloud-agent start-node'],
   [{}, 'Read its log'],
 ])('the page for a validator that its upgrade has left down with %o says: %s', async (params, advice) => {
   const node = await aNode();

@@ -221,7 +221,7 @@ function adviceOf(
     ? 'If it has no peers although its sentries work, restart it, because it may have given up on them. '
     : '';
   const first = wasKeptDown
-    ? 'Its upgrade has left it down, because nothing confirmed that its key is unused. Make sure that no other node signs, and run hoodcloud-agent start-node on its host.'
+    ? 'Its upgrade has left it down, because its key might have been in use elsewhere. Make sure that no other node signs, and run hoodcloud-agent start-node on its host.'
     : 'Read its log.';
   const next =
     awaited.length === 0

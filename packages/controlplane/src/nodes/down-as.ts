@@ -49,8 +49,8 @@ export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
 export const IS_STANDBY = sql<boolean>`(((${DOWN_AS}) = 'standby'
   or ${IS_STOPPED_IN_CHECK} and n.signing ->> 'signedAs' is not null and ${IS_COVERED}) is true)`;
 
-/** The attempt `rn` has left the node `n` down because its key was not confirmed as unused, and it has had no block since. */
-export const WAS_KEPT_DOWN = sql`(rn.status_reason = 'left_stopped' and rn.status_reason_params ? 'unconfirmed'
+/** The attempt `rn` has left the node `n` down because its key might be in use elsewhere, and it has had no block since. */
+export const WAS_KEPT_DOWN = sql`(rn.status_reason = 'left_stopped' and rn.status_reason_params ? 'kept_down'
   and (n.height_grew_at > rn.ended_at) is not true)`;
 
 /** The node `n` is being restarted so that it loads a halt height, or drops one. */

@@ -234,11 +234,20 @@ describe('a patch', () => {
 
 describe('a validator that its upgrade has left down', () => {
   it.each([
-    ['for lack of a confirmation', { unconfirmed: 1 }, 'L', ['false', 'true', 'true']],
-    ['for lack of a confirmation, while its standby signs', { unconfirmed: 1 }, 'K', ['true', 'true', 'true']],
-    ['because a person had stopped it', {}, 'L', ['true', 'true', 'true']],
-  ])('%s', async (_, params, key, expected) => {
-    const { chain, b, succeed } = await pair({ key });
+    ['for fear of a second signer', { kept_down: 1 }, 'L', null, 'false'],
+    ['while its standby signs', { kept_down: 1 }, 'K', null, 'true'],
+    ['before it has ever signed, while another node runs with its key', { kept_down: 1 }, null, '0 s', 'true'],
+    ['before it has ever signed, while its key is not in use', { kept_down: 1 }, null, '1 minute', 'false'],
+    ['because a person had stopped it', {}, 'L', null, 'true'],
+  ])('%s', async (_, params, key, loadedAgo, expected) => {
+    const { chain, a, b, succeed } = await pair({ key });
+    await sql(
+      `update node_components set local_keys = '{K}', keys_loaded_at = case when node_id = $1 then now() - $3::interval end
+        where node_id in ($1, $2)`,
+      a,
+      b,
+      loadedAgo,
+    );
     const patch = await chain.start('v1.0.1', 'c');
     await succeed(patch, b, true);
     await sql(
@@ -253,6 +262,6 @@ describe('a validator that its upgrade has left down', () => {
     const started = await succeeded(patch);
     await sql('update nodes set height_grew_at = now() where id = $1', b);
     await sql('update node_components set active = false where node_id = $1', b);
-    expect([whileDown, started, await succeeded(patch)]).toEqual(expected);
+    expect([whileDown, started, await succeeded(patch)]).toEqual([expected, 'true', 'true']);
   });
 });

@@ -217,9 +217,13 @@ it('a node that was stopped is upgraded, left stopped, and not validated', async
   expect(node.state).toBe('healthy');
 });
 
-it.each([true, false])('records whether a node was left stopped for lack of a confirmation: %s', async (is) => {
-  lab.script.agent = () => ({ outcome: 'completed', leftStopped: true, keyUnconfirmed: is });
-  expect((await attempt()).row.status_reason_params).toEqual(is ? { unconfirmed: 1 } : {});
+it.each([
+  ['unconfirmed', { kept_down: 1 }],
+  ['duplicate_key', { kept_down: 1 }],
+  ['disabled', {}],
+])('records whether a node that was left stopped as %s was wanted down', async (stoppedAs, params) => {
+  lab.script.agent = () => ({ outcome: 'completed', leftStopped: true, stoppedAs });
+  expect((await attempt()).row.status_reason_params).toEqual(params);
 });
 
 it('skip_validation: succeeds without a health check, and records that', async () => {

@@ -55,6 +55,11 @@ export function shouldRun({ state }: Pick<RunIntent, 'state'>): boolean {
   return state === 'run' || state === 'restart';
 }
 
+/** Whether nobody has stopped it, and its agent keeps it down because its key may be in use elsewhere. */
+export function isKeptDown(state: string): boolean {
+  return (['duplicate_key', 'key_replaced', 'unconfirmed'] satisfies RunState[] as string[]).includes(state);
+}
+
 /** Why the component stays down, as the end of a sentence; null if it should run. */
 export function whyDown({ state, detail = '', wasEnabled, isFenced }: Omit<RunIntent, 'sinceMs'>): string | null {
   if (state === 'run' || state === 'restart') return null;

@@ -46,7 +46,7 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
   const done = didRollBack(preview, result);
   if (options.json) io.out(JSON.stringify(toJson(CommandResultSchema, result, { useProtoFieldName: true }), null, 2));
   else io.out(resultText(oneLineIn(preview), oneLineIn(result), done));
-  return done && !result.keyUnconfirmed ? 0 : 1;
+  return done && !isUnconfirmed(result) ? 0 : 1;
 }
 
 /** @throws AgentError `unknown_component` */
@@ -82,6 +82,11 @@ async function requireYes(
 /** An open attempt is rolled back by undoing it. Otherwise the rollback is a new attempt, which must complete. */
 function didRollBack({ kind }: RollbackPreview, { outcome }: CommandResult): boolean {
   return outcome === (kind === 'take_back' ? Outcome.ROLLED_BACK : Outcome.COMPLETED);
+}
+
+/** No other node is known to have its key, so there may be no signer. */
+function isUnconfirmed({ stoppedAs }: CommandResult): boolean {
+  return stoppedAs === 'unconfirmed';
 }
 
 function previewText(
@@ -133,7 +138,7 @@ function resultText({ binary_name, to }: RollbackPreview, result: CommandResult,
   const down = result.downtimeMs > 0 ? `, ${(result.downtimeMs / 1000).toFixed(1)} s from stop to process start` : '';
   if (done && result.leftStopped) {
     const why = result.stoppedBecause ? `because ${result.stoppedBecause}` : 'as it was';
-    return `${result.keyUnconfirmed ? '✗' : '✓'} ${binary_name} is ${versionText(to)} again, left stopped ${why}.`;
+    return `${isUnconfirmed(result) ? '✗' : '✓'} ${binary_name} is ${versionText(to)} again, left stopped ${why}.`;
   }
   if (done) return `✓ ${binary_name} runs ${versionText(to)} again${down}.`;
   if (result.outcome === Outcome.ROLLED_BACK) {

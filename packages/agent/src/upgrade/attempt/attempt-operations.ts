@@ -280,8 +280,8 @@ export class AttemptOperations {
     const isToBeChecked = outcome === 'completed' && record.progress.wasStarted;
     const intent = isToBeChecked ? null : await serviceOf(this.#environment, component).stored();
     const stoppedBecause = (intent && whyDown(intent)) ?? '';
-    const keyUnconfirmed = intent?.state === 'unconfirmed';
-    Object.assign(result, { leftStopped: stoppedBecause !== '', stoppedBecause, keyUnconfirmed });
+    const stoppedAs = (stoppedBecause && intent?.state) || '';
+    Object.assign(result, { leftStopped: stoppedBecause !== '', stoppedBecause, stoppedAs });
     if (outcome === 'completed') {
       const attempt = { configFiles: request.configFiles, backupDir: backupDirOf(component, record.attemptId) };
       Object.assign(result, await writtenConfigs(store, attempt, result.configChecksums));

@@ -1,4 +1,5 @@
 import type { ConditionView } from '@hoodcloud/contracts/http/conditions';
+import { OFFLINE_AFTER_MS } from '@hoodcloud/domain/node/silence';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { type OutcomeFacts, rolloutConditions } from '@hoodcloud/domain/rollout/decide/rollout-conditions';
 import { sql } from 'kysely';
@@ -37,7 +38,11 @@ const IS_BEHIND_FORK = sql<boolean>`(rollouts.activation <> 'rollout' and rollou
 const KEEPS_NODE_DOWN = sql<boolean>`((rollouts.status_reason_params ? 'detail') is true and rollouts.id in (
   select rn.rollout_id from node_components c join nodes n on n.id = c.node_id
     join rollout_nodes rn on rn.node_id = n.id join rollouts o on o.id = rn.rollout_id and o.binary_name = c.binary_name
-   where not c.active and ${WAS_KEPT_DOWN} and n.removed_at is null and not ${IS_REPLACED}))`;
+   where not c.active and ${WAS_KEPT_DOWN} and n.removed_at is null and not ${IS_REPLACED}
+     and not exists (
+       select from nodes other join node_components twin on twin.node_id = other.id
+        where other.chain_profile_id = n.chain_profile_id and other.id <> n.id and twin.local_keys && c.local_keys
+          and twin.keys_loaded_at > rn.ended_at - make_interval(secs => ${OFFLINE_AFTER_MS / 1000}))))`;
 
 /** Selects rollouts with all that their conditions depend on. */
 export function selectOutcomes(db: Db) {

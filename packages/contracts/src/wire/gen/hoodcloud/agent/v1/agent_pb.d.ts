@@ -3024,11 +3024,11 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   stoppedBecause: string;
 
   /**
-   * Nobody wanted it down: the control plane has not confirmed that its key is unused.
+   * The same as a code, such as `stopped` or `duplicate_key`.
    *
-   * @generated from field: bool key_unconfirmed = 41;
+   * @generated from field: string stopped_as = 41;
    */
-  keyUnconfirmed: boolean;
+  stoppedAs: string;
 
   /**
    * @generated from field: repeated hoodcloud.agent.v1.StepRecord steps = 11;
