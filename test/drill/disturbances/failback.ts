@@ -1,12 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { FORKD_ON_HOST } from '@hoodcloud/testkit/chains/sdk-chain-host';
-import { failOver } from '../run/fail-over.ts';
+import { copyKey, failOver, KEY_FILE } from '../run/fail-over.ts';
 import type { Run } from '../run/run.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
-const KEY = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
-const STATE = `${FORKD_ON_HOST.home}/data/priv_validator_state.json`;
 const STOP = 'hoodcloud-agent stop-node forkd';
 const START = ['hoodcloud-agent', 'start-node', 'forkd'];
 
@@ -22,7 +17,7 @@ export const disturbance: Disturbance = {
   async begin(run) {
     const { runtime, host } = run.fleet;
     const [validator, standby] = [host('validator'), host('standby')];
-    await standby.sh(`cp ${KEY} /srv/own-key`);
+    await standby.sh(`cp ${KEY_FILE} /srv/own-key`);
     const endStop = await failOver(run, `${STOP}; ${runtime.disable}`);
     await resolve(run, 'duplicate_key', 'resolve this incident');
     return async () => {
@@ -31,9 +26,8 @@ export const disturbance: Disturbance = {
       await standby.sh(STOP);
       await run.needs('the standby to be down', ({ nodes }) => nodes.standby?.process === null, 20);
       const ends = [run.declare('stopped', 'standby'), run.declare('rekeyed', 'standby')];
-      await standby.sh(`cat /srv/own-key >${KEY}`);
-      await validator.writeFile('/srv/state', readFileSync(join(standby.root, STATE)), 0o600);
-      await validator.sh(`cat /srv/state >${STATE}`);
+      await copyKey(run, 'standby', 'validator');
+      await standby.sh(`cat /srv/own-key >${KEY_FILE}`);
       endStop();
       await run.type(START, { host: validator });
       for (const end of ends) end();
@@ -46,7 +40,7 @@ export const disturbance: Disturbance = {
 async function resolve(run: Run, category: string, text: string): Promise<void> {
   const find = (): string | undefined =>
     run.latest.said?.incidents.find((one) => one.category === category && one.summary.includes(text))?.id;
-  if (!(await run.sees(150, find))) return;
+  if (!(await run.sees(150, find))) throw new Error(`no ${category} incident has opened that could be resolved`);
   const id = find() ?? '';
   await run.wait(30); // a person first looks at the hosts
   await run.type(['hoodctl', 'incident', 'resolve', id, '--reason', 'as planned']);

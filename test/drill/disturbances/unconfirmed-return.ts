@@ -10,10 +10,23 @@ export const disturbance: Disturbance = {
   hits: ['key'],
   patchOnly: true,
   circumstances: ['impaired', 'interrupted'],
-  equip: disableValidator,
+  delaySeconds: 480,
+  async equip(host, runtime) {
+    if (host.name !== 'validator') return '';
+    // The moment is too short to hit unless the agent stands still.
+    await host.writeFile(
+      '/run/freeze-agent',
+      `${runtime.awaitHold}
+      agent=$(systemctl show --value -p MainPID hoodcloud-agent) node=$(pgrep -x forkd)
+      while kill -0 "$node"; do sleep 0.01; done; kill -STOP $agent`,
+    );
+    await host.sh('systemd-run -q sh /run/freeze-agent');
+    return disableValidator(host, runtime);
+  },
   async begin(run) {
     const { host, server } = run.fleet;
     const [validator, standby] = [host('validator'), host('standby')];
+    await run.needs('the validator to be held', ({ nodes }) => nodes.validator?.process === null, 5);
     const endCut = run.declare('impaired', 'standby');
     await validator.kill();
     await standby.cut(['-d', server.host.ip]);

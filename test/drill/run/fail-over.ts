@@ -5,7 +5,8 @@ import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import type { Runtime } from '../lab/runtimes.ts';
 import type { Run } from './run.ts';
 
-const FILES = ['config/priv_validator_key.json', 'data/priv_validator_state.json'];
+export const KEY_FILE = `${FORKD_ON_HOST.home}/config/priv_validator_key.json`;
+const STATE_FILE = `${FORKD_ON_HOST.home}/data/priv_validator_state.json`;
 
 /**
  * Moves the key to the standby.
@@ -53,9 +54,10 @@ export async function cutFromPeers(host: Host): Promise<void> {
   for (const side of ['--dport', '--sport']) await host.cut(['-p', 'tcp', side, '26656']);
 }
 
-export async function copyKey({ fleet: { host } }: Run): Promise<void> {
-  for (const path of FILES.map((file) => `${FORKD_ON_HOST.home}/${file}`)) {
-    await host('standby').writeFile('/srv/copied', readFileSync(join(host('validator').root, path)), 0o600);
-    await host('standby').sh(`cat /srv/copied >${path}`);
+/** Copies the key with its signing state. */
+export async function copyKey({ fleet: { host } }: Run, from = 'validator', to = 'standby'): Promise<void> {
+  for (const path of [KEY_FILE, STATE_FILE]) {
+    await host(to).writeFile('/srv/copied', readFileSync(join(host(from).root, path)), 0o600);
+    await host(to).sh(`cat /srv/copied >${path}`);
   }
 }

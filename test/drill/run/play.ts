@@ -43,6 +43,7 @@ export async function play(
       defer: (step) => cleanUp.push(step),
     });
     const run = new Run(fleet, history);
+    for (const { delaySeconds = 0 } of strikes) run.patienceSeconds += delaySeconds;
     cleanUp.push(async () => {
       run.end();
       for (const host of [fleet.server.host, ...fleet.ours]) {

@@ -44,6 +44,8 @@ export interface Disturbance extends Part {
   readonly circumstances: readonly Circumstance[];
   /** How long it lasts; by default until the operation is over. */
   readonly seconds?: number;
+  /** For how much longer the operator must watch to see the command's end. */
+  readonly delaySeconds?: number;
   /** @returns what ends it, if anything */
   begin(run: Run, host: Host): Promise<(() => Promise<unknown>) | undefined>;
 }
