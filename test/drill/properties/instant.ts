@@ -138,13 +138,14 @@ export class Instant {
     const isSameRelease = (node.release ?? past.release) === past.release;
     const isUnharmed = said?.rollout?.unharmed?.includes(name) === true;
     const hasRestarted = node.release !== null && node.process !== past.process;
+    const mayHaveCrashed = hasRestarted && !this.is('rekeyed', name);
     return {
       process: node.release === null ? past.process : node.process,
       release: node.release ?? past.release,
       keyFile: node.keyFile ?? past.keyFile,
       keyFileAtStart: hasRestarted ? node.keyFile : (past.keyFileAtStart ?? node.keyFile),
       signedHeight: Math.max(node.signedHeight ?? 0, past.signedHeight),
-      restartedAt: !isSameRelease ? NO_PAST.restartedAt : hasRestarted ? at : past.restartedAt,
+      restartedAt: !isSameRelease ? NO_PAST.restartedAt : mayHaveCrashed ? at : past.restartedAt,
       downAt: node.process === null ? at : past.downAt,
       firstVote: hasRestarted
         ? null
