@@ -16,12 +16,13 @@ import {
   silence,
   sinceContact,
 } from './failed-criteria.ts';
+import { hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress, standstillMs } from './height-progress.ts';
 import { passReason } from './pass-reason.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
-import { besideStoppedNode, readingsOfCheck, sinceStopByHand, workedUntilStopped } from './stops-by-hand.ts';
+import { besideStoppedNode, readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
 import {
   fallsBehind,
@@ -75,13 +76,18 @@ export function evaluateHealth(whole: HealthInput): HealthVerdict {
   if (verdict.kind !== 'failed') return verdict;
   const symptoms = verdict.reasons;
   const { evidence: seen, until = 0, reasons = symptoms } = diagnose({ symptoms, readings, answered }, input);
-  // What that person has changed is the likelier cause, and can be repaired as long as the release stays.
-  const evidence = seen === 'exited' && workedUntilStopped(whole) ? 'worse' : seen;
+  // Its migration is over, so a restart or a fix can go on from its data.
+  const evidence = seen === 'exited' && hasMadeBlocks(whole) ? 'worse' : seen;
   const response = responseTo(evidence, input.policy);
   if (response === 'wait' && input.now < until) return { kind: 'wait', reasons, until };
   // A rollback that fails stops nothing, while one that stalls would keep other nodes on the bad release.
   if (response === 'undo' || input.policy.isRollback) return { kind: 'failed', reasons };
   return { kind: 'stalled', reasons, evidence };
+}
+
+/** A component without a probe shows the height of its node, which grows without it. */
+function hasMadeBlocks(input: HealthInput): boolean {
+  return growthTimes(readingsOfCheck(input).filter((one) => hasMainProcess(one) && !one.unprobed)).length > 0;
 }
 
 /** The verdict of the criteria alone, whatever caused the symptoms and whatever an undo would do. */

@@ -1,4 +1,3 @@
-import { growthTimes } from './baseline.ts';
 import { newRestarts, restartsSinceStart } from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 
@@ -43,13 +42,6 @@ export function sinceStopByHand(input: HealthInput): CheckSinceStop {
 
 function hasCrashed(readings: readonly HealthReading[], { restartsAtStart }: HealthInput): boolean {
   return readings.some(({ crashed }) => crashed) || newRestarts(readings, restartsAtStart) > 0;
-}
-
-/** Whether the release made blocks without a crash until a person stopped its node. */
-export function workedUntilStopped(input: HealthInput): boolean {
-  const readings = readingsOfCheck(input);
-  const untilStop = readings.slice(0, readings.findIndex(({ stopped }) => stopped) + 1);
-  return growthTimes(untilStop).length > 0 && !hasCrashed(untilStop, input);
 }
 
 /** A node that was down before the upgrade, such as a retired validator, can show nothing about its sidecar or its agent. */

@@ -205,7 +205,22 @@ test.each([{ kind: 'fork' }, { oneWayData: 'own' }])(
       return verdict.kind === 'healthy' && stalledAt === null;
     };
     fc.assert(fc.property(between(0, 50), between(1, 55), passes), RUNS);
-    expect(check({ after: { readingAt: downFor(20, 1e9) }, policy })).toMatchObject({ at: 81, stalledAt: null });
+    expect(check({ after: { readingAt: downFor(20, 1e9) }, policy }, 100).stalledAt).toBe(81);
+  },
+);
+
+test.each([{ kind: 'fork' }, { oneWayData: 'own' }])(
+  'a release that has made blocks is not undone, however it crashes then: %o',
+  (policy) => {
+    const crashed = (restarts) => ({ ...EXITED.reading, crashed: true, restarts, height: null });
+    const stalls = (from, isLooping) => {
+      const readingAt = (at) => (at < from ? {} : crashed(isLooping ? at - from : 0));
+      expect(check({ after: { readingAt }, policy }, 300).verdict).toMatchObject({
+        kind: 'stalled',
+        evidence: 'worse',
+      });
+    };
+    fc.assert(fc.property(between(20, 55), fc.boolean(), stalls), RUNS);
   },
 );
 

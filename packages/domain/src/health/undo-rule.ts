@@ -5,7 +5,7 @@ type Response = 'undo' | 'wait' | 'page';
 
 /** An undo is another restart, and the end of the node if its old version cannot run. So it must be able to help. */
 const RESPONSES = {
-  /** It has crashed and stays down, so an undo stops nothing. */
+  /** It has crashed before its first block and stays down. An undo stops nothing, and takes back a half migration. */
   exited: { canRun: 'undo', cannotRun: 'undo' },
   /** A second signer costs more than any downtime. */
   key_gained: { canRun: 'undo', cannotRun: 'undo' },
