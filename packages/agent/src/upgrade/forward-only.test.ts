@@ -34,7 +34,7 @@ describe('a release that exits at its start', () => {
     expect(newStarts()).toBe(1);
   });
 
-  it('is undone at a fork after four starts, and the error says so', async () => {
+  it('fails at a fork after four starts, and the error says so', async () => {
     const { agent, newStarts } = await exitsAtStart(Number.POSITIVE_INFINITY);
     expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({
       errorCode: 'start_failed',

@@ -158,6 +158,7 @@ const AGENT_ERROR_CLASSES = {
   fence_violated: 'state',
   hold_not_visible: 'state',
   left_running: 'state',
+  release_kept: 'state',
   restore_failed: 'state',
 } as const satisfies Readonly<Record<string, FailureClass>>;
 /** Every code that an error of the agent may have. */

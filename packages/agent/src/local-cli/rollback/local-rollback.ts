@@ -70,6 +70,7 @@ export class LocalRollback {
         return this.#listening(order.request.attemptId, onProgress, () => operations.perform(order));
       }
       if (agreed.restoreData === DataRestore.NEVER) plan.record.progress.keepsData = true;
+      plan.record.progress.keepsRelease = false;
       const undo = () => operations.takeBack(plan.record, component);
       const finish = () => operations.goOn(plan.record, component);
       return this.#listening(plan.record.attemptId, onProgress, plan.kind === 'finish' ? finish : undo);

@@ -83,7 +83,7 @@ export async function describeRollback(
     backup: backupDirOf(component, record.attemptId),
     checkpoint_taken_at: isUsable ? new Date(checkpoint.takenAtMs).toISOString() : null,
     downgrade_damages_data: Boolean(checkpointPolicySince(records, record)?.damageStatedBy),
-    fork_height: plan.kind === 'go_back' ? forkSince(records, record) : null,
+    fork_height: plan.kind === 'go_back' ? forkSince(records, record) : keptFork(record),
     steps: [
       ...(plan.kind === 'go_back'
         ? [`back up the current files, ${isReplaced ? NOT_RUNNING : 'so that the rollback can be undone'}`]
@@ -104,16 +104,26 @@ export async function describeRollback(
   };
 }
 
-/** A swap at a height without a plan or a halt config may have been no fork. */
 function forkSince(records: readonly AttemptRecord[], undone: AttemptRecord): number | null {
   const completed = records.filter(({ outcome }) => outcome === 'completed');
   const isInEffect = ({ attemptId }: AttemptRecord): boolean =>
     !completed.some((later) => payloadOf(later).undoesAttemptId === attemptId && isInEffect(later));
   for (const record of completed.filter((one) => one.createdAtMs >= undone.createdAtMs && isInEffect(one))) {
-    const { activation, fork = activation, haltConfig, undoesAttemptId } = payloadOf(record);
-    if (fork && undoesAttemptId === '' && (fork.planName !== '' || haltConfig)) return Number(fork.height);
+    const height = forkOf(record);
+    if (height !== null) return height;
   }
   return null;
+}
+
+/** Somebody may have started the release since, and the node crossed. */
+function keptFork(record: AttemptRecord): number | null {
+  return record.progress.keepsRelease ? forkOf(record) : null;
+}
+
+/** A swap at a height without a plan or a halt config may have been no fork. */
+function forkOf(record: AttemptRecord): number | null {
+  const { activation, fork = activation, haltConfig, undoesAttemptId } = payloadOf(record);
+  return fork && undoesAttemptId === '' && (fork.planName !== '' || haltConfig) ? Number(fork.height) : null;
 }
 
 function configPaths(plan: RollbackPlan): string[] {

@@ -32,6 +32,8 @@ interface CheckpointSteps {
   readonly apply: readonly UpgradeAction[];
   /** Makes a step that changes the data rely on the checkpoint for its undo. */
   readonly guard: (action: UpgradeAction) => UpgradeAction;
+  /** Restores an upgrade's data ahead of the rest of its undo, which may follow much later or never. */
+  readonly restore: (params: ActionParams) => Promise<void>;
 }
 
 /** The steps that save an upgrade's chain data, or restore it in a rollback. They work alike under every runtime. */
@@ -40,7 +42,8 @@ export function checkpointSteps(
   record: AttemptRecord,
   { checkpoint: policy }: UpgradeRequest,
 ): CheckpointSteps {
-  if (policy === null || checkpoints === undefined) return { prepare: [], apply: [], guard: (action) => action };
+  if (policy === null || checkpoints === undefined)
+    return { prepare: [], apply: [], guard: (action) => action, restore: async () => undefined };
   const attempt = { checkpoints, record, policy };
   const { restores } = policy;
   const [prepare, apply] = restores === null ? savingSteps(attempt) : restoringSteps(attempt, restores);
@@ -48,7 +51,11 @@ export function checkpointSteps(
     if (restores === null) return runsNewRelease(action) ? guarded(action, attempt) : action;
     return hookPointOf(action.name) === 'before_install' ? undoingMigration(action, attempt, restores) : action;
   };
-  return { prepare: [prepare], apply: [apply], guard };
+  const restore = async (params: ActionParams): Promise<void> => {
+    await restoreOwn({ ...attempt, policy: { ...policy, downgradeDamages: false } }, params);
+    record.progress.whyNoCheckpoint ??= 'it was used after the new release had crashed';
+  };
+  return { prepare: [prepare], apply: [apply], guard, restore };
 }
 
 /** Whether a wrong `data_dir` would defeat the checkpoint. Most rollbacks can do without theirs. */

@@ -145,6 +145,7 @@ export class AttemptOperations {
     }
     await this.#requireLatest(record);
     if (record.outcome !== 'rolled_back') goBackFromHere(record);
+    if (request.undoConfirmed) record.progress.keepsRelease = false;
     return this.#run(record, order);
   }
 

@@ -11,6 +11,7 @@ import { followStartsInHold } from '../../lifecycle/stop-service.ts';
 import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.ts';
 import { EXIT_LOG_LINES, errorLines } from '../../runtime/service/error-line.ts';
 import { dependsOnDataDir } from '../actions/checkpoint-actions.ts';
+import { keepsRelease } from '../actions/keep-release.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
 import type { Component } from '../executor/action.ts';
@@ -72,6 +73,7 @@ export async function runAttempt(
     keepsChanges: async ({ action }) =>
       (way === 'confirmation' || action === null) && mustKeepRunning(record, component),
     beforeUndo: async () => {
+      record.progress.keepsRelease ??= await keepsRelease(record, params).catch(() => false);
       await keepLog(environment, component, record);
       await runErrorSteps(execution, hooks);
     },

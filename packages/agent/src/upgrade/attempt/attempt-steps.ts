@@ -5,6 +5,7 @@ import { acquireArtifact, installArtifact, verifyArtifact } from '../actions/art
 import { checkpointSteps } from '../actions/checkpoint-actions.ts';
 import { type Attempt, momentSteps } from '../actions/choose-moment.ts';
 import { dutyQuestion } from '../actions/duty-question.ts';
+import { keepingRelease } from '../actions/keep-release.ts';
 import { needsRestart, writeKey } from '../actions/restart-actions.ts';
 import { startNode, stopNode } from '../actions/stop-and-start.ts';
 import { awaitingInstaller } from '../actions/stop-conditions.ts';
@@ -64,7 +65,7 @@ export async function stepsOf(
     reloadDaemon,
     ...(fork ? preUpgradeSteps(fork) : []),
     ...hooksAt(attempt, 'after_install'),
-    startNode,
+    keepingRelease(startNode, record, checkpoint.restore),
   ].map(adapt);
 
   const yielding = (action: UpgradeAction): UpgradeAction => abortable(action, due);

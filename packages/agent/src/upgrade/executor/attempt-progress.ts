@@ -26,6 +26,8 @@ export interface AttemptProgress {
   switchedForCosmovisor?: boolean;
   /** An operator has decided that the undo starts the old release on the data as it is. */
   keepsData?: boolean;
+  /** The undo ends with the new release still installed. Absent until that has been decided. */
+  keepsRelease?: boolean;
 }
 
 /**

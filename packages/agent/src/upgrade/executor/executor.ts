@@ -213,9 +213,11 @@ async function goBack(execution: Execution, patience: Patience): Promise<Executi
     try {
       await patiently(execution, patience, action, undoMakingRoom);
     } catch (error) {
-      end(execution, entry, 'compensate_failed', describeError(error).message);
+      const { code, message } = describeError(error);
+      end(execution, entry, 'compensate_failed', message);
       // A node that cannot write fails to start with an error of its own, so the disk is checked too.
-      const isDisk = reserve !== undefined && (isDiskTrouble(error) || !(await reserve.isWritable()));
+      const isDisk =
+        reserve !== undefined && code !== 'release_kept' && (isDiskTrouble(error) || !(await reserve.isWritable()));
       if (isDisk && action.undoOnlyCleansUp) {
         progress.waitsForDisk = true;
         continue;

@@ -90,7 +90,8 @@ function errorMessageOf({ progress, outcome }: AttemptRecord): string {
   const stuck = progress.steps.findLast(({ state }) => state === 'compensate_failed');
   if (stuck === undefined) return cause;
   const next = progress.waitsForDisk ? `; ${ROLLBACK_WAITS_FOR_DISK}` : '';
-  return `${cause}; then the undo of ${stuck.name} failed: ${stuck.errorMessage}${next}`;
+  const then = progress.keepsRelease ? '' : `then the undo of ${stuck.name} failed: `;
+  return `${cause}; ${then}${stuck.errorMessage}${next}`;
 }
 
 /** `sha256:<hex>` of each config. Missing and unreadable ones are skipped. */
