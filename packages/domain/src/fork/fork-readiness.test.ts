@@ -68,6 +68,15 @@ describe('a node whose runtime does not answer', () => {
   });
 });
 
+it.each([
+  ['is ready if it has kept the release', { isStandby: true, hasNewFiles: true }, null],
+  ['is not if it is back on the old one', { isStandby: true }, 'swap_failed'],
+  ['is not while no other node signs in its place', { hasNewFiles: true }, 'swap_failed'],
+])('a validator that has failed its swap and is down %s', (_, changes, problem) => {
+  const judged = judge('after', { status: 'failed', position: { down: true }, ...changes });
+  expect(judged).toMatchObject({ problem, isReady: problem === null });
+});
+
 describe('before the height', () => {
   it('an armed node is ready, also a few blocks behind a slow chain', () => {
     expect(judge('before', {}).isReady).toBe(true);

@@ -150,6 +150,7 @@ export function forkStageOf(node: ForkNodeFacts, moment: ForkMoment): ForkStage 
   // Ahead of the height, a changed binary can also be a patch of the old version.
   const isPatch = status === 'pending' && stageState !== 'activated' && !node.runsTarget && !isHalted && !isDue(moment);
   if (runsNewBinary(node) && !isPatch) return 'swapped';
+  if (status === 'failed' && node.isStandby && node.hasNewFiles) return 'swapped';
   if (isInFlight(status) || stageState === 'activated' || isHalted) return 'halted';
   return status === 'pending' && (stageState === 'armed' || stageState === 'staged') ? stageState : 'waiting';
 }
@@ -167,7 +168,7 @@ export function hasCrossed({ status, position }: ForkNodeFacts, stage: ForkStage
 
 export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: ForkMoment): ForkProblem | null {
   const { status, position } = node;
-  const hasFailed = status === 'failed' || status === 'rolled_back';
+  const hasFailed = (status === 'failed' || status === 'rolled_back') && !standsBy(node, stage);
   // An operator may have repaired it outside the rollout.
   if (hasFailed && !(node.runsTarget && hasCrossed(node, stage, moment.fork))) return 'swap_failed';
   if (!node.online) return 'offline';
