@@ -14,11 +14,4 @@ export function excuses(expected: readonly ExpectedFailure[], scenario: string, 
   return expected.some((one) => [...one.faults, ...(one.sometimes ?? [])].includes(fault) && one.where.test(scenario));
 }
 
-export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
-  {
-    why: 'A validator that dies in its check at a fork gets its old release back, and pages although its standby signs.',
-    faults: ['incident-stays-open'],
-    where: /,disabled-then-killed@/,
-    shownBy: 'systemd,governance-fork,good,disabled-then-killed@check:validator',
-  },
-];
+export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [];

@@ -81,6 +81,12 @@ const PLANTED = [
   ['left-down', rpc(DOWN), span('impaired', 'rpc', 60), span('impaired', 'rpc', 200)],
   ['cut-off', chain({ votes: 'xx...'.repeat(4) }), {}, BAD],
   ['ready-but-not-crossed', rollout({ version: 'v2.0.0', readyForFork: ['rpc'] }), FORK, span('called-off')],
+  [
+    'went-back-at-the-fork',
+    (sample) => rpc({ release: sample.at < 40 ? 'v2.0.0' : 'v1.0.1' })(sample),
+    FORK,
+    span('going-back'),
+  ],
   ['called-healthy', rpc({ height: 100 }), {}, span('blind')],
   [
     'fork-called-fine',
@@ -205,10 +211,11 @@ const PLANTED = [
 
 describe('the properties', () => {
   it.each([
-    [true, ['v1.0.1']],
-    [false, []],
-  ])('take a restart for a crash only on a release that crashes: %s', (isCrash, crashing) => {
-    const faults = faultsOf(historyWith(rpc({ process: '2' }), { ...BAD, crashing }));
+    ['on a release that crashes', true, {}],
+    ['on another release', false, { crashing: [] }],
+    ['in a failover', false, span('rekeyed', 'rpc', 22)],
+  ])('take a restart %s for a crash: %s', (_, isCrash, more) => {
+    const faults = faultsOf(historyWith(rpc({ process: '2' }), { ...BAD, ...more }));
     expect(faults.includes('called-healthy')).toBe(isCrash);
   });
 

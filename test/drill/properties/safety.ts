@@ -75,6 +75,11 @@ export const forksAreCrossed: Property = {
     const hasCrossed = (height ?? 0) > fork.height && release?.split('.')[0] === fork.release.split('.')[0];
     return !isExcused && !hasCrossed && `was called ready, and has not crossed the fork at ${fork.height}`;
   }),
+  'went-back-at-the-fork': forEachNode(0, (now, name, { release }) => {
+    const before = now.past(name).release;
+    const isBack = now.hasForked && before?.startsWith('v2.') && release?.startsWith('v1.');
+    return isBack && !now.was('going-back', name) && `went back from ${before} to ${release}, which cannot run there`;
+  }),
 };
 
 export const aWayOut: Property = {
