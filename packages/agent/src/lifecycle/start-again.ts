@@ -55,8 +55,9 @@ async function startAgain(service: ManagedService, request: StartRequest, first:
     const toleratedRestarts = budgets.toleratedRestarts + (isPod ? index + 1 : 0);
     const result = await startService(service, { ...request, budgets: { ...budgets, toleratedRestarts } }).catch(
       (error: unknown) => {
-        if (!isCrash(error)) throw error;
-        failure = error;
+        if (isCrash(error)) failure = error;
+        // The service manager may be in the middle of its own restart.
+        else if (describeError(error).code !== 'fence_violated') throw error;
       },
     );
     if (result === 'running' || result === 'activating') return result;

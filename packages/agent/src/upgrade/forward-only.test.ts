@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { CrashRestarts } from '../lifecycle/start-again.ts';
 import { rulesFile } from '../lifecycle/state-file.ts';
+import { RuntimeError } from '../runtime/contract/runtime-adapter.ts';
 import { AT_FORK, validator } from '../testing/upgrade/validator-scene.ts';
 
 const { UPGRADE, CONFIRM, COMPENSATE } = Operation;
@@ -25,6 +26,18 @@ describe('a release that exits at its start', () => {
   ])('is started again after %s', async (_, fields) => {
     const { agent, host } = await exitsAtStart(1);
     expect(await agent.send(UPGRADE, fields)).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: false });
+    expect(host.process?.checksum).toBe(agent.target);
+  });
+
+  it("is started again after a start that has met its service manager's own restart", async () => {
+    const { agent, host } = await exitsAtStart(1);
+    let starts = 0;
+    agent.beforeCall = (method) => {
+      if (method !== 'start' || ++starts !== 2) return;
+      Object.assign(host, { held: false, wanted: true, gaveUp: false }).spawn();
+      throw new RuntimeError('fence_violated', 'it is still stopping');
+    };
+    expect(await agent.send(UPGRADE, AT_FORK)).toMatchObject({ outcome: Outcome.COMPLETED });
     expect(host.process?.checksum).toBe(agent.target);
   });
 
