@@ -38,16 +38,17 @@ const HAS_SUCCESSOR = sql`(n.last_heartbeat_at < now() - make_interval(secs => $
             from nodes where removed_at is null and signing #>> '{signedAs,identity}' <> '') signers
    where key_signed_at > offline_at))`;
 
-/** The node `n` has signed, and is down or silent while another signs in its place. */
-export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
-  and ((${DOWN_AS}) = 'standby' or ${IS_STOPPED} and ${IS_COVERED} or ${HAS_SUCCESSOR})) is true)`;
-
 /**
  * The node `n` is down while another signs in its place, also in its health check, where its state is `maintenance`.
  * `DOWN_AS` leaves that case out, so that a budget counts the node until its check has ended.
  */
 export const IS_STANDBY = sql<boolean>`(((${DOWN_AS}) = 'standby'
-  or ${IS_STOPPED_IN_CHECK} and n.signing ->> 'signedAs' is not null and ${IS_COVERED}) is true)`;
+  or n.state = 'maintenance' and n.signing ->> 'signedAs' is not null and ${IS_COVERED}
+     and exists (select from node_components c where c.node_id = n.id and not c.active and ${IS_IN_CHECK})) is true)`;
+
+/** The node `n` has signed, and is down or silent while another signs in its place. */
+export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
+  and (${IS_STANDBY} or ${IS_STOPPED} and ${IS_COVERED} or ${HAS_SUCCESSOR})) is true)`;
 
 /** The attempt `rn` has left the node `n` down because its key might be in use elsewhere, and it has had no block since. */
 export const WAS_KEPT_DOWN = sql`(rn.status_reason = 'left_stopped' and rn.status_reason_params ? 'kept_down'

@@ -4,6 +4,7 @@ import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { checksumOf } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadPrecedents } from '../auto-upgrades/load-history.ts';
+import { IS_REPLACED } from '../nodes/down-as.ts';
 import { ArmedChain, FORK, FORK_HEIGHT } from '../testing/automatic/armed-chain.ts';
 import { ApiFixture } from '../testing/http/api-fixture.ts';
 
@@ -179,7 +180,8 @@ describe('a validator that goes down in its check after a fork', () => {
   it.each([
     ['is a standby if it was stopped and its key signs elsewhere', 'K', false, false],
     ['is a problem if nothing signs in its place', 'other', false, true],
-    ['is a problem if it has crashed', 'K', true, true],
+    ['is a standby if it has crashed and its key signs elsewhere', 'K', true, false],
+    ['is a problem if it has crashed and nothing signs in its place', 'other', true, true],
   ])('%s', async (_, key, crashed, isProblem) => {
     const { chain, b, cross } = await pair({ key: 'other', crashed });
     await chain.govern('b');
@@ -203,6 +205,12 @@ describe('a validator that goes down in its check after a fork', () => {
     );
     await cross(fork);
     expect.soft((await detail(fork)).fork?.verdict.code).toBe(isProblem ? 'own_nodes_broken' : 'continued');
+    const replaced = await api.database.db
+      .selectFrom('nodes as n')
+      .select(IS_REPLACED.as('is'))
+      .where('id', '=', b)
+      .execute();
+    expect.soft(replaced).toEqual([{ is: !isProblem }]);
     expect(await chain.incidents(300_000)).toHaveLength(Number(isProblem));
   });
 });
