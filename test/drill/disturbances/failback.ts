@@ -23,7 +23,8 @@ export const disturbance: Disturbance = {
     return async () => {
       await standby.sh('pkill -STOP -x forkd');
       await run.sees(40, ({ said }) => said?.rollout?.nodes.standby !== 'succeeded');
-      await standby.sh(STOP);
+      const { exitCode } = await run.type(STOP.split(' '), { host: standby });
+      if (exitCode !== 0) await standby.sh(`pkill -KILL -x forkd; ${STOP}`);
       await run.needs('the standby to be down', ({ nodes }) => nodes.standby?.process === null, 20);
       const ends = [run.declare('stopped', 'standby'), run.declare('rekeyed', 'standby')];
       await copyKey(run, 'standby', 'validator');

@@ -200,6 +200,7 @@ const PLANTED = [
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],
+  ['command-never-ends', undefined, command({ text: 'hoodcloud-agent stop-node', exitCode: 124 }), command({})],
   [
     'advised-the-old-release',
     undefined,

@@ -1,6 +1,9 @@
 import type { Instant } from './instant.ts';
 import { forEachNode, type Property, RECOVERY_SECONDS } from './rule.ts';
 
+/** The exit code of `timeout`, once the operator's patience has run out. */
+const TIMED_OUT = 124;
+
 export const oneSigner: Property = {
   'two-signers': {
     seconds: 0,
@@ -89,6 +92,13 @@ export const aWayOut: Property = {
       deeds
         .filter(({ isAdvised, exitCode }) => isAdvised && exitCode)
         .map(({ text }) => [text, `"${text}" was advised, and refused`]),
+  },
+  'command-never-ends': {
+    seconds: 0,
+    find: ({ deeds }) =>
+      deeds
+        .filter(({ text, exitCode }) => text.startsWith('hoodcloud-agent ') && exitCode === TIMED_OUT)
+        .map(({ text }) => [text, `"${text}" did not end`]),
   },
   'advised-the-old-release': {
     seconds: 0,

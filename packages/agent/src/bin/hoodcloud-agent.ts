@@ -168,6 +168,8 @@ async function main(): Promise<void> {
     if (!(error instanceof AgentError)) throw error;
     console.error(`hoodcloud-agent: ${printable(error.message).replaceAll(/\n(?! )/g, '\n  ')}`);
     process.exitCode = EXIT_CODES[error.code] ?? 1;
+    // The request to Docker stays open for as long as the node hangs, and would keep this command from ending.
+    if (error.code === 'stop_overrun') process.exit();
   }
 }
 
