@@ -11,7 +11,7 @@ import type { PayloadCipher } from '../../db/payload-cipher.ts';
 import { findValidation } from '../../health-checks/attempt-checks.ts';
 import { openIncident } from '../../incidents/open-incident.ts';
 import { leaveMaintenance } from '../../nodes/node-transition.ts';
-import { restoreVersion } from '../../nodes/rolled-out-version.ts';
+import { restoreVersion, writeRolledOutVersions } from '../../nodes/rolled-out-version.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { wantedVersion } from '../release/upgrade-command.ts';
@@ -21,6 +21,7 @@ import { type AttemptEnd, type AttemptEvidence, type CommandEvidence, evaluateAt
 import { readRollout, takeResults } from './latest-attempts.ts';
 import { priorState } from './node-upgrade-steps.ts';
 import { oldVersionCannotRun } from './one-way.ts';
+import { versionOf } from './update-binary-version.ts';
 
 type Row = Pick<RolloutNodeRow, 'previous_version' | 'previous_installed_checksum'>;
 type Report = Pick<CommandResult, 'outcome' | 'installedChecksum' | 'runningChecksum'>;
@@ -80,9 +81,10 @@ export async function recordFailure(tx: Db, ref: AttemptRef, row: RolloutNodeRow
     to: end.nodeState === 'prior' ? await priorState(tx, ref.nodeId) : end.nodeState,
   });
   const report = await lastResult(tx, ref);
-  // After a fork an undo fails at its start, when the previous release is back already.
+  // After a fork a whole undo fails at its start, when the previous release is back already.
   const isBack = end.undone || report?.installedChecksum === row.previous_installed_checksum;
-  if (isBack && row.attempt_direction === 'upgrade') await recordPreviousVersion(tx, rollout, row);
+  if (row.attempt_direction === 'upgrade')
+    await (isBack ? recordPreviousVersion(tx, rollout, row) : recordKeptVersion(tx, rollout, row, report));
   if (end.incident) await raiseIncident(tx, ref, { rollout, row, report }, end, end.incident);
   await wakeRollout(tx, ref.rolloutId);
 }
@@ -187,8 +189,20 @@ export async function recordPreviousVersion(tx: Db, rollout: RolloutRow, row: Ro
   });
 }
 
+/** No heartbeat shows a release that has never run. */
+async function recordKeptVersion(
+  tx: Db,
+  rollout: RolloutRow,
+  row: RolloutNodeRow,
+  result: CommandResult | null,
+): Promise<void> {
+  if (result?.outcome !== Outcome.FAILED_ROLLBACK) return;
+  if (!result.steps.some((step) => step.actionName === 'install_artifact' && step.result === 'executed')) return;
+  await writeRolledOutVersions(tx, [{ ...versionOf(rollout, { row, result }), config_hashes: {} }]);
+}
+
 /** The answer to the attempt's last command. */
-async function lastResult(tx: Db, ref: AttemptRef): Promise<Report | null> {
+async function lastResult(tx: Db, ref: AttemptRef): Promise<CommandResult | null> {
   const last =
     (await findCommand(tx, ref, 'COMPENSATE')) ??
     (await findCommand(tx, ref, 'CONFIRM')) ??

@@ -98,16 +98,18 @@ it.each([
 });
 
 it.each([
-  ['v1.0.0', 'a'],
-  ['v2.0.0', 'b'],
-])('records %s after a failed undo that has left it installed', async (version, letter) => {
+  ['v1.0.0', 'a', true],
+  ['v2.0.0', 'b', true],
+  ['v2.0.0', 'b', false],
+])('records %s (%s) after a failed undo that has left it installed; it has run: %s', async (version, letter, ran) => {
   const { db } = database;
   const previous = { previous_checksum: checksumOf('a'), previous_installed_checksum: checksumOf('a') };
   const ref = await begin({}, { ...previous, previous_version: 'v1.0.0' });
   // Its heartbeats have shown the new release, because an armed node swaps before its rollout takes it.
   const seen = { binary_version: 'v2.0.0', binary_checksum: checksumOf('b') };
-  await db.updateTable('node_config_state').set(seen).where('node_id', '=', ref.nodeId).execute();
-  await answer(ref, 'UPGRADE', { outcome: Outcome.FAILED_ROLLBACK, installedChecksum: checksumOf(letter) });
+  if (ran) await db.updateTable('node_config_state').set(seen).where('node_id', '=', ref.nodeId).execute();
+  const steps = [{ actionName: 'install_artifact', result: letter === 'a' ? 'compensated' : 'executed' }];
+  await answer(ref, 'UPGRADE', { outcome: Outcome.FAILED_ROLLBACK, installedChecksum: checksumOf(letter), steps });
   await markNodeUpgradeFailed(db, ref, undefined);
   const recorded = db.selectFrom('node_config_state').select('binary_version').where('node_id', '=', ref.nodeId);
   expect(await recorded.execute()).toEqual([{ binary_version: version }]);
