@@ -46,7 +46,8 @@ export async function nodeStart(
   }
   await move.callOff();
   await runtime.prepare();
-  const budgets = { ...DEFAULT_BUDGETS, stableMs: 1_000 };
+  // A release that has just failed here may well crash again.
+  const budgets = open === null ? { ...DEFAULT_BUDGETS, stableMs: 1_000 } : DEFAULT_BUDGETS;
   await startService(service, {
     purpose: 'by_hand',
     force,

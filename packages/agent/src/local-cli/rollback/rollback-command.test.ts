@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { nodeStop } from '../../app/node-commands.ts';
+import { nodeStart, nodeStop } from '../../app/node-commands.ts';
 import { intentFile } from '../../lifecycle/state-file.ts';
 import { lockAgent } from '../../state/agent-lock.ts';
 import { writeFiles } from '../../testing/chain-data.ts';
@@ -82,6 +82,21 @@ it('goes back across a fork only if that is acknowledged, also from a later patc
   expect(said.at(-1)).toContain('cannot follow the chain');
   expect(await rollBack({ ...across, acknowledgeStateRisk: true })).toBe(0);
   expect(await host.file('etc', 'config.toml')).toBe('peers = 10\n');
+});
+
+it("goes back from a fork's release that has stayed installed only when the risk is acknowledged", async () => {
+  await host.startAgent();
+  const old = runningNow();
+  const swap = { fork: { height: 500n, planName: 'v2' }, configFiles: [] };
+  expect(await host.upgrade('attempt-1', 'crashes', swap)).toMatchObject({ outcome: Outcome.FAILED_ROLLBACK });
+
+  const script = await host.file('node.sh');
+  await writeFile(join(host.folder, 'node.sh'), `sleep 3\n${script}`);
+  await expect(nodeStart(host.config, 'node')).rejects.toMatchObject({ code: 'start_failed' });
+
+  await expect(rollBack({ yes: true })).rejects.toMatchObject({ code: 'not_agreed' });
+  expect(await rollBack({ yes: true, acknowledgeStateRisk: true })).toBe(0);
+  await vi.waitUntil(() => runningNow() === old, { timeout: 30_000 });
 });
 
 longTest('leaves it to an agent that was started between the question and the answer', async () => {
