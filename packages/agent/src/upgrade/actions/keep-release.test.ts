@@ -58,6 +58,18 @@ describe("a fork's release that keeps crashing", () => {
     expect(await state()).toMatchObject({ runs: 'new', data: 'migrated' });
   });
 
+  it('is not restarted by a retry once somebody has started it', async () => {
+    const { agent, host } = await crashedInCheck();
+    await agent.send(COMPENSATE, FORK);
+    Object.assign(host, { wanted: true, gaveUp: false }).spawn();
+    await agent.watch();
+    const { process } = host;
+    const retry = { ...FORK, attemptId: 'retry' };
+    expect(await agent.send(UPGRADE, retry)).toMatchObject({ outcome: Outcome.COMPLETED, leftStopped: false });
+    expect(await agent.send(Operation.CONFIRM, retry)).toMatchObject({ outcome: Outcome.COMPLETED });
+    expect(host.process).toBe(process);
+  });
+
   it('stays installed without a checkpoint too', async () => {
     const { agent, state } = await crashedInCheck({ checkpoint: undefined });
     await agent.send(COMPENSATE, AT_FORK);

@@ -42,7 +42,7 @@ export function keepingRelease(
       await keepDown(params.service);
       throw new AgentError(
         'release_kept',
-        `the new release stays installed, because the old one cannot pass the fork. If the host was at fault, repair it and run \`hoodctl rollout retry\`, or without the control plane \`hoodcloud-agent start-node ${binaryName}\`. Otherwise cancel the rollout and roll out a fixed release`,
+        `the new release stays installed, because the old one cannot pass the fork. If the host was at fault, repair it and run \`hoodctl rollout retry\`, or without the control plane \`hoodcloud-agent start-node ${binaryName}\`, which says if it needs --force. Otherwise cancel the rollout and roll out a fixed release`,
       );
     },
   };

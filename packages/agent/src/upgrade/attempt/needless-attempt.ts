@@ -11,14 +11,16 @@ export async function completeIfDone(
 ): Promise<void> {
   const { before, progress } = record;
   if (progress.steps.length > 0 || record.restart) return;
-  const wanted = knownChecksum(recordedRequest(record).artifact);
   // A node that has crashed since may need the checkpoint after all.
-  const isThere =
-    !before.crashed && before.installedChecksum === wanted && (before.runningChecksum ?? wanted) === wanted;
-  if (!isThere) return;
+  const { crashed, installedChecksum: installed, runningChecksum: running } = before;
+  if (crashed || installed === null || (running ?? installed) !== installed) return;
   const records = await store.list();
-  if (!isDoneLocally(records, record) && !(await isDoneBySibling(records, record, runtime))) return;
-  progress.installedChecksum = wanted;
+  const isWanted = installed === knownChecksum(recordedRequest(record).artifact);
+  const isDone =
+    wasStartedByHand(records, record) ||
+    (isWanted && (isDoneLocally(records, record) || (await isDoneBySibling(records, record, runtime))));
+  if (!isDone) return;
+  progress.installedChecksum = installed;
   record.outcome = 'completed';
 }
 
@@ -26,6 +28,20 @@ export async function completeIfDone(
 function isDoneLocally(records: readonly AttemptRecord[], record: AttemptRecord): boolean {
   const { undoesAttemptId } = payloadOf(record);
   return undoesAttemptId !== '' && undoneLocally(records, undoesAttemptId) !== undefined;
+}
+
+/** The retry of a swap whose release has stayed installed, and runs by now. */
+function wasStartedByHand(records: readonly AttemptRecord[], record: AttemptRecord): boolean {
+  const latest = records.find(
+    ({ binaryName, progress }) => binaryName === record.binaryName && progress.steps.length > 0,
+  );
+  if (!latest?.progress.keepsRelease || record.before.runningChecksum !== latest.progress.installedChecksum)
+    return false;
+  const changes = (one: AttemptRecord): string => {
+    const { artifact, configFiles, hooks } = recordedRequest(one);
+    return JSON.stringify([artifact.checksum, artifact.member, configFiles, hooks]);
+  };
+  return changes(latest) === changes(record);
 }
 
 /** Components that share a binary change together, and a group that goes host by host still sends each a command. */
