@@ -361,7 +361,7 @@ describe('the properties', () => {
     ['v1.0.1', {}, false],
     ['v2.0.0', FORK, false],
   ])('let no incident at the halt for a fork name the release before it (%s, %j)', (version, more, isFault) => {
-    const summary = `It keeps crashing. Shortly before, rollout r (${version}) worked on rpc.`;
+    const summary = `It keeps crashing. Shortly before, rollout r (${version}) reached rpc.`;
     const change = (sample) => {
       rpc(DOWN)(sample);
       said({ incidents: [{ ...INCIDENT, category: 'crash_loop', summary }] })(sample);

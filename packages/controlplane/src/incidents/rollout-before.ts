@@ -36,5 +36,5 @@ export async function rolloutBefore(
      order by (n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true desc, rn.ended_at desc limit 1`.execute(
     db,
   );
-  return rows[0] && `Shortly before, rollout ${rows[0].id} (${rows[0].version}) worked on ${rows[0].node}.`;
+  return rows[0] && `Shortly before, rollout ${rows[0].id} (${rows[0].version}) reached ${rows[0].node}.`;
 }

@@ -149,7 +149,7 @@ function retry(facts: ControlFacts): ControlVerdict {
   if (node.newerRolloutId === null) return LEGAL;
   return refuse(
     'newer_rollout',
-    `Rollout ${node.newerRolloutId} has since worked on the node: retry it there if it failed, or start a new upgrade.`,
+    `Rollout ${node.newerRolloutId} has since reached the node: retry it there if it failed, or start a new upgrade.`,
   );
 }
 
