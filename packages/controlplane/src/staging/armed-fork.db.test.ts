@@ -214,6 +214,37 @@ describe('a patch', () => {
     ]);
   });
 
+  it.each(['before', 'after'])('that has ended and is retried %s the fork is armed, is waited for', async (when) => {
+    const chain = await ArmedChain.create(api, { a: {} });
+    const patch = await chain.start('v1.0.1', 'e');
+    await sql(`update rollout_nodes set offered_at = null`);
+    await sql(`update rollouts set status = 'completed', ended_at = now(); delete from active_chains`);
+    const retry = async () => {
+      await sql(
+        `update rollout_nodes set status = 'in_progress', attempt_count = 1, requested_attempt = 1 where rollout_id = $1`,
+        patch,
+      );
+      await sql(
+        `update nodes set state = 'maintenance', prior_state = 'healthy', maintenance_owner = $1 where chain_profile_id = $2`,
+        patch,
+        chain.id,
+      );
+    };
+    if (when === 'before') await retry();
+    const fork = await chain.start('v2.0.0', 'b', FORK);
+    if (when === 'after') await retry();
+    expect((await chain.summary())[1]).toBe(`v2.0.0 running: ${when === 'before' ? '-' : 'armed'}`);
+    await chain.moveTo(FORK_HEIGHT - 40);
+    if (when === 'before')
+      expect(await chain.incidents(2 * MINUTE)).toEqual([expect.stringMatching(/^critical: .*another rollout/)]);
+
+    chain.armings.length = 0;
+    await sql(`update nodes set state = 'healthy', prior_state = null, maintenance_owner = null`);
+    await patchNodes(chain, patch);
+    expect(chain.armings).toEqual(['a v2.0.0']);
+    expect(await chain.rows(fork)).toMatchObject([{ stage_state: 'armed', previous_version: 'v1.0.1' }]);
+  });
+
   it.each(byRun({ sample: [[['start']]], full: [[[]], [['start']], [['start', 'pause']]] }))(
     'that was left after %j is canceled before the fork',
     async (controls) => {

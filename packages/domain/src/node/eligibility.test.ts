@@ -92,6 +92,13 @@ test('only running nodes, healthy or not, can be upgraded', () => {
   expect(eligible).toEqual(['syncing', 'healthy', 'degraded', 'down']);
 });
 
+test("a fork waits for another rollout's attempt, but not for a maintenance that has outlasted it", () => {
+  const busy = { state: 'maintenance', maintenanceOwner: 'r2', isInAttempt: true };
+  expect(judged(busy, { arms: true })).toBe('eligible');
+  expect(judged(busy)).toBe('node_ineligible');
+  expect(judged({ ...busy, isInAttempt: false }, { arms: true })).toBe('node_ineligible');
+});
+
 test('a node in maintenance is eligible only for the rollout that put it there', () => {
   expect(judged({ state: 'maintenance', maintenanceOwner: 'r1' })).toBe('eligible');
   expect(judged({ state: 'maintenance', maintenanceOwner: 'r2' })).toBe('node_ineligible');

@@ -44,6 +44,8 @@ export interface NodeEligibilityFacts extends Admission, NodePresence {
   readonly nodeType: string;
   /** The rollout or operator that keeps the node in `maintenance`; null when there is none. */
   readonly maintenanceOwner: string | null;
+  /** Its maintenance belongs to an attempt that is in flight, and ends with it. */
+  readonly isInAttempt?: boolean;
   /** An agent has joined for the node. */
   readonly joined: boolean;
   /** An outage of the control plane explains its silence, so it does not count as offline yet. */
@@ -93,6 +95,8 @@ export interface RolloutTargetFacts {
   /** What the node must run now; omitted if anything. */
   readonly sourceRules?: readonly SourceRule[];
   readonly offlinePolicy: 'skip' | 'wait';
+  /** It arms its nodes for a fork, which a skipped one would miss. So it waits for another rollout's attempt. */
+  readonly arms?: boolean;
   /** An operator asked to include nodes that failed this version before. */
   readonly retryFailed: boolean;
 }
@@ -114,9 +118,9 @@ export function isAtTarget(component: ComponentFacts, target: RolloutTargetFacts
   });
 }
 
-function isFreeState(node: NodeEligibilityFacts, rolloutId: string): boolean {
-  if (ELIGIBLE_STATES.includes(node.state)) return true;
-  return node.state === 'maintenance' && node.maintenanceOwner === rolloutId;
+function isFreeState(node: NodeEligibilityFacts, { rolloutId, arms }: RolloutTargetFacts): boolean {
+  if (node.state !== 'maintenance') return ELIGIBLE_STATES.includes(node.state);
+  return node.maintenanceOwner === rolloutId || (arms === true && node.isInAttempt === true);
 }
 
 function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Reason | null {
@@ -127,7 +131,7 @@ function skipReason(node: NodeEligibilityFacts, target: RolloutTargetFacts): Rea
   const unadmitted = admissionReason(node);
   if (unadmitted) return unadmitted;
   if (!node.joined) return reason('never_joined');
-  if (!isFreeState(node, target.rolloutId)) return reason('node_ineligible', { state: node.state });
+  if (!isFreeState(node, target)) return reason('node_ineligible', { state: node.state });
   if (node.quarantined) return reason('node_quarantined', { node: nodeId });
   if (component === null) return reason('binary_missing', { binary: target.binaryName });
   if (target.runtimeType !== null && component.runtimeType !== target.runtimeType) {

@@ -1,5 +1,6 @@
 import { hasSwappedWell, isArmedEarlier, type OtherRow } from '@hoodcloud/domain/fork/handover';
 import type { FleetNodeFacts } from '@hoodcloud/domain/rollout/snapshot/rollout-snapshot';
+import { IN_FLIGHT_NODE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
 import { ACTIVE_ROLLOUT_STATUSES } from '@hoodcloud/domain/state/rollout-status';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
@@ -26,7 +27,7 @@ export async function loadOtherRows(db: Db, { id, activation }: Fork): Promise<M
       join rollout_nodes n on n.rollout_id = r.id
       left join agent_commands c on c.id = n.stage_command_id
      where own.id = ${id}
-       and (r.status = any(${[...ACTIVE_ROLLOUT_STATUSES]})
+       and (r.status = any(${[...ACTIVE_ROLLOUT_STATUSES]}) or n.status = any(${[...IN_FLIGHT_NODE_STATUSES]})
             or (r.updated_at > own.created_at and (n.attempt_count > 0 or n.stage_goal is not null)))`.execute(db);
   for (const { nodeId, ...row } of rows) rowsOf.set(nodeId, [...(rowsOf.get(nodeId) ?? []), row]);
   return rowsOf;

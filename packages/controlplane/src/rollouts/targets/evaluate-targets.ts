@@ -145,6 +145,7 @@ async function evaluateComponent(
         (configs.get(facts.nodeId) ?? []).map(({ path, checksum }) => [path, checksum]),
       ),
       offlinePolicy: spec.offline_policy,
+      arms: (spec.activation ?? 'rollout') !== 'rollout',
       retryFailed: spec.retry_failed,
     };
     return { facts, eligibility: evaluateEligibility(facts, target) };

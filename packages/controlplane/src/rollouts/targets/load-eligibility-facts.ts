@@ -62,6 +62,7 @@ export async function loadEligibilityFacts(
         version: group.binary_version,
         state: group.state,
         maintenanceOwner: group.maintenance_owner,
+        isInAttempt: group.in_attempt,
         joined: group.joined,
         online,
         lastHeartbeatAt,

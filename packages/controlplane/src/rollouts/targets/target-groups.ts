@@ -1,6 +1,7 @@
 import type { ConfigHashes } from '@hoodcloud/domain/node/eligibility';
 import { type NamedNodeTypes, nodeTypesOf } from '@hoodcloud/domain/node/node-types';
 import type { ScopedNode } from '@hoodcloud/domain/policy/policy-scope';
+import { IN_FLIGHT_NODE_STATUSES } from '@hoodcloud/domain/state/node-upgrade-status';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { DOWN_AS } from '../../nodes/down-as.ts';
@@ -35,6 +36,7 @@ const SHARED = [
   'node_type',
   'state',
   'maintenance_owner',
+  'in_attempt',
   'platform',
   'agent_capabilities',
   'pending_approval',
@@ -107,6 +109,10 @@ function selectTargetRows(db: Db, spec: TargetChoice) {
       sql<boolean>`n.quarantined_at is not null`.as('quarantined'),
       sql<boolean>`n.removed_at is not null`.as('removed'),
       sql<boolean>`h.node_id is not null`.as('pinned'),
+      sql<boolean>`n.maintenance_owner is not null and exists (select from rollout_nodes
+        where rollout_id = n.maintenance_owner and node_id = n.id and status = any(${[...IN_FLIGHT_NODE_STATUSES]}) offset 0)`.as(
+        'in_attempt',
+      ),
       DOWN_AS.as('down_as'),
       SIGNS.as('signs'),
       HEARTBEAT_MS.as('heartbeat_ms'),
