@@ -82,6 +82,12 @@ const PLANTED = [
   ['cut-off', chain({ votes: 'xx...'.repeat(4) }), {}, BAD],
   ['ready-but-not-crossed', rollout({ version: 'v2.0.0', readyForFork: ['rpc'] }), FORK, span('called-off')],
   [
+    'left-out-of-the-fork',
+    rollout({ version: 'v2.0.0', nodes: { rpc: 'skipped' } }),
+    { fork: { ...FORK.fork, height: 500 } },
+    span('stopped', 'rpc', 20),
+  ],
+  [
     'went-back-at-the-fork',
     (sample) => rpc({ release: sample.at < 40 ? 'v2.0.0' : 'v1.0.1' })(sample),
     FORK,

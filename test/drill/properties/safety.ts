@@ -78,6 +78,12 @@ export const forksAreCrossed: Property = {
     const hasCrossed = (height ?? 0) > fork.height && release?.split('.')[0] === fork.release.split('.')[0];
     return !isExcused && !hasCrossed && `was called ready, and has not crossed the fork at ${fork.height}`;
   }),
+  'left-out-of-the-fork': forEachNode(0, (now, name) => {
+    const [{ fork }, { height, said }] = [now.history, now.sample];
+    if (fork === undefined || height >= fork.height || said?.rollout?.version !== fork.release) return false;
+    const isExcused = now.was('called-off') || now.was('stopped', name) || now.was('impaired', name);
+    return said.rollout.nodes[name] === 'skipped' && !isExcused && 'works, and was skipped for the fork';
+  }),
   'went-back-at-the-fork': forEachNode(0, (now, name, { release }) => {
     const before = now.past(name).release;
     const isBack = now.hasForked && before?.startsWith('v2.') && release?.startsWith('v1.');
