@@ -69,12 +69,12 @@ describe('at a plan', () => {
     if (byOperator) await node.write(BINARY, await release('broken'));
     await node.arm('broken');
     await node.reachPlan();
-    expect(await node.swapOf('broken')).toMatchObject({ outcome: Outcome.ROLLED_BACK, errorCode: 'start_failed' });
-    expect((await node.read(BINARY)) !== null).toBe(byOperator);
+    expect(await node.swapOf('broken')).toMatchObject({ outcome: Outcome.FAILED_ROLLBACK, errorCode: 'start_failed' });
+    expect(await node.current()).toBe(DIRECTORY);
     const before = await node.events();
     await node.arm('v2');
     expect(await node.swapOf('v2')).toMatchObject(COMPLETED);
-    expect([await node.current(), await node.events()]).toEqual([DIRECTORY, [...before, 'stop v1', 'start v2 old']]);
+    expect([await node.current(), await node.events()]).toEqual([DIRECTORY, [...before, 'start v2 old']]);
 
     expect(await node.send(Operation.UPGRADE, 'v2-fixed', { fork, ...replacing('v2') })).toMatchObject(COMPLETED);
     expect([await node.current(), (await node.events()).at(-1)]).toEqual([DIRECTORY, 'start v2-fixed old']);
