@@ -15,7 +15,7 @@ export interface OutcomeFacts {
   readonly isBusy: boolean;
   /** A node that has the release went wrong after its health check. */
   readonly regression: Reason | null;
-  /** A node that should run was down at the fork or was kept down by its agent, and has not run the release yet. */
+  /** A node that should run was down at the fork or was left down by its agent, and has not run the release yet. */
   readonly lacksNode?: boolean;
 }
 
