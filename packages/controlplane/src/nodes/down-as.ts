@@ -51,10 +51,13 @@ export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
   and (${IS_STANDBY} or ${IS_STOPPED} and ${IS_COVERED} or ${HAS_SUCCESSOR})) is true)`;
 
 /** The attempt `rn` has left the node `n` down, and it has had no block since. */
-export const WAS_LEFT_DOWN = sql`(rn.status_reason = 'left_stopped' and (n.height_grew_at > rn.ended_at) is not true)`;
+const WAS_LEFT_DOWN = sql`(rn.status_reason = 'left_stopped' and (n.height_grew_at > rn.ended_at) is not true)`;
 
 /** It was left down because its key might be in use elsewhere. */
 export const WAS_KEPT_DOWN = sql`(${WAS_LEFT_DOWN} and rn.status_reason_params ? 'kept_down')`;
+
+/** It has signed, and was left down after a crash. */
+export const WAS_LEFT_CRASHED = sql`(${WAS_LEFT_DOWN} and rn.status_reason_params ? 'crashed' and n.signing ->> 'signedAs' is not null)`;
 
 /** The node `n` is being restarted so that it loads a halt height, or drops one. */
 export const IS_IN_HALT_RESTART = sql<boolean>`(n.id in (

@@ -247,10 +247,10 @@ describe('a validator that its upgrade has left down', () => {
     ['before it has ever signed, while another node runs with its key', { kept_down: 1 }, null, '0 s', 'true'],
     ['before it has ever signed, while its key is not in use', { kept_down: 1 }, null, '1 minute', 'false'],
     ['because a person had stopped it', {}, 'L', null, 'true'],
-    ['because it was disabled and had crashed', {}, 'L', null, 'false', true],
-    ['because it was disabled and had crashed, while its standby signs', {}, 'K', null, 'true', true],
-    ['because it was disabled and had crashed before it ever signed', {}, null, null, 'true', true],
-  ])('%s', async (_, params, key, loadedAgo, expected, hasCrashed = false) => {
+    ['because it was disabled and had crashed', { crashed: 1 }, 'L', null, 'false'],
+    ['because it was disabled and had crashed, while its standby signs', { crashed: 1 }, 'K', null, 'true'],
+    ['because it was disabled and had crashed before it ever signed', { crashed: 1 }, null, null, 'true'],
+  ])('%s', async (_, params, key, loadedAgo, expected) => {
     const { chain, a, b, succeed } = await pair({ key });
     await sql(
       `update node_components set local_keys = '{K}', keys_loaded_at = case when node_id = $1 then now() - $3::interval end
@@ -266,7 +266,6 @@ describe('a validator that its upgrade has left down', () => {
       b,
       params,
     );
-    await sql('update node_components set crashed = $2 where node_id = $1', b, hasCrashed);
     await succeed(patch);
     await chain.settle();
     const whileDown = await succeeded(patch);

@@ -220,6 +220,8 @@ it('a node that was stopped is upgraded, left stopped, and not validated', async
 it.each([
   ['unconfirmed', { kept_down: 1 }],
   ['duplicate_key', { kept_down: 1 }],
+  ['failed', { crashed: 1 }],
+  ['safety_stop', { crashed: 1 }],
   ['disabled', {}],
 ])('records whether a node that was left stopped as %s was wanted down', async (stoppedAs, params) => {
   lab.script.agent = () => ({ outcome: 'completed', leftStopped: true, stoppedAs });

@@ -44,6 +44,7 @@ const WHY_DOWN = {
   stopped: () => 'it was stopped',
   exited: () => 'it has exited without an error',
   disabled: () => 'its service was disabled',
+  failed: () => 'it has failed, and its service is disabled',
   safety_stop: (detail: string) => `it stopped itself for safety (${detail}), so its keys may be in use elsewhere`,
   duplicate_key: (detail: string) => `${detail} has loaded the same validator key`,
   key_replaced: () => 'it was given another validator key after its last start, and that key may be in use elsewhere',
@@ -58,6 +59,11 @@ export function shouldRun({ state }: Pick<RunIntent, 'state'>): boolean {
 /** Whether nobody has stopped it, and its agent keeps it down because its key may be in use elsewhere. */
 export function isKeptDown(state: string): boolean {
   return (['duplicate_key', 'key_replaced', 'unconfirmed'] satisfies RunState[] as string[]).includes(state);
+}
+
+/** Whether it stays down after an exit of its own. The service manager may forget that exit in an upgrade. */
+export function isDownAfterCrash(state: string): boolean {
+  return (['failed', 'safety_stop'] satisfies RunState[] as string[]).includes(state);
 }
 
 /** Why the component stays down, as the end of a sentence; null if it should run. */
@@ -99,7 +105,8 @@ function observedState(intent: RunIntent, seen: ServiceObservation, nowMs: numbe
   if (seen.safetyStop !== undefined && isOpenToObservation(intent)) return 'safety_stop';
   if (seen.state === 'up') return 'run';
   if (!isOpenToObservation(intent)) return state;
-  if (seen.state === 'masked' || (wasEnabled && seen.isEnabled === false)) return 'disabled';
+  if (seen.state === 'masked' || (wasEnabled && seen.isEnabled === false))
+    return seen.state === 'crashed' ? 'failed' : 'disabled';
   // A runtime forgets a crash when the service is stopped, so somebody has started this one since.
   if (seen.state === 'crashed') return 'run';
   return state === 'run' && seen.state !== 'unclear' ? seen.state : state;
@@ -136,6 +143,6 @@ function stateWithSameKey(intent: IntentAtStop, { kind, isDisabledValidator }: S
   if (state === 'safety_stop' && kind === 'halt') return 'restart';
   // An undo starts a validator that never was enabled, but not one that was disabled while the release ran.
   const isRetired = kind === 'attempt' || (kind === 'undo' && intent.disabledAtMs !== undefined);
-  if (state === 'run' && isRetired && isDisabledValidator) return 'disabled';
+  if (state === 'run' && isRetired && isDisabledValidator) return 'failed';
   return shouldRun(intent) ? 'restart' : state;
 }

@@ -47,7 +47,7 @@ it('keeps a node down for a safety reason through any looks and attempts, until 
     isEnabled: fc.boolean(),
   });
   const stop = fc.record({ kind: fc.constantFrom('attempt', 'undo'), isDisabledValidator: fc.boolean() });
-  const reason = fc.constantFrom('disabled', 'safety_stop', 'duplicate_key', 'unconfirmed');
+  const reason = fc.constantFrom('disabled', 'failed', 'safety_stop', 'duplicate_key', 'unconfirmed');
   fc.assert(
     fc.property(reason, fc.array(fc.oneof(look, stop)), (state, events) => {
       let intent = { state, sinceMs: 0 };
@@ -58,6 +58,19 @@ it('keeps a node down for a safety reason through any looks and attempts, until 
     }),
     SEEDED,
   );
+});
+
+it.each([
+  ['crashed', 'failed'],
+  ['stopped', 'disabled'],
+  ['masked', 'disabled'],
+])('records whether a service that is disabled and %s has gone down by itself', (state, expected) => {
+  const running = { state: 'run', sinceMs: 0, wasEnabled: true };
+  expect(observedIntent(running, { state, isEnabled: false }, 1).state).toBe(expected);
+});
+
+it('records the crash of a validator that never was enabled when an attempt stops it', () => {
+  expect(stateAtStop({ state: 'run' }, { kind: 'attempt', isDisabledValidator: true })).toBe('failed');
 });
 
 it.each([

@@ -113,7 +113,7 @@ it('remembers stop-node of a failed unit after its lock is lifted', async () => 
 it.each([
   [129, 'true', 'safety_stop'],
   [6, 'true', 'run'],
-  [1, 'systemctl -q disable', 'disabled'],
+  [1, 'systemctl -q disable', 'failed'],
 ])('reads the run intent of an enabled unit that exited with %i, after `%s`', async (status, command, state) => {
   unit = await UnitUnderTest.write({
     service: `${script(0)}\nRestartPreventExitStatus=78 129 SIGABRT\n[Install]\nWantedBy=multi-user.target`,

@@ -1,5 +1,5 @@
 import { upgradeWarning } from '@hoodcloud/domain/attempt/upgrade-warning';
-import { isKeptDown } from '@hoodcloud/domain/guards/run-intent';
+import { isDownAfterCrash, isKeptDown } from '@hoodcloud/domain/guards/run-intent';
 import { type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { AgentOperation } from '@hoodcloud/domain/state/agent-operation';
 import { DomainError } from '@hoodcloud/domain/state/errors';
@@ -39,9 +39,12 @@ async function healthCheckReasons(tx: Db, attempts: readonly Attempt[]): Promise
   const stopped = attempts.filter(({ row }) => row.left_stopped).map(({ ref }) => ref);
   const commands = stopped.length === 0 ? null : await findCommands(tx, stopped, 'UPGRADE');
   const reasonOf = ({ row }: Attempt): Reason => {
-    const command = commands?.get(row.node_id) ?? null;
-    const [why, isKept] = [whyLeftDown(command), isKeptDown(resultOf(command)?.stoppedAs ?? '')];
-    if (row.left_stopped) return reason('left_stopped', { ...(why && { why }), ...(isKept && { kept_down: 1 }) });
+    if (row.left_stopped) {
+      const command = commands?.get(row.node_id) ?? null;
+      const [why, state] = [whyLeftDown(command), resultOf(command)?.stoppedAs ?? ''];
+      const cause = { ...(isKeptDown(state) && { kept_down: 1 }), ...(isDownAfterCrash(state) && { crashed: 1 }) };
+      return reason('left_stopped', { ...(why && { why }), ...cause });
+    }
     const validation = validations.get(row.node_id);
     if (row.host_rollout_ids?.includes(row.rollout_id) === false) return reason('other_components_changed');
     if (!validation) return reason('validation_skipped');

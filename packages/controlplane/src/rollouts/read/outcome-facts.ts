@@ -5,7 +5,7 @@ import { type OutcomeFacts, rolloutConditions } from '@hoodcloud/domain/rollout/
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { conditionView, storedReason, waitingView } from '../../http/views.ts';
-import { DOWN_AS, IS_REPLACED, WAS_KEPT_DOWN, WAS_LEFT_DOWN } from '../../nodes/down-as.ts';
+import { DOWN_AS, IS_REPLACED, WAS_KEPT_DOWN, WAS_LEFT_CRASHED } from '../../nodes/down-as.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 
 export interface OutcomeRow extends RolloutRow {
@@ -38,8 +38,7 @@ const IS_BEHIND_FORK = sql<boolean>`(rollouts.activation <> 'rollout' and rollou
 const KEEPS_NODE_DOWN = sql<boolean>`((rollouts.status_reason_params ? 'detail') is true and rollouts.id in (
   select rn.rollout_id from node_components c join nodes n on n.id = c.node_id
     join rollout_nodes rn on rn.node_id = n.id join rollouts o on o.id = rn.rollout_id and o.binary_name = c.binary_name
-   where not c.active and (${WAS_KEPT_DOWN} or ${WAS_LEFT_DOWN} and c.crashed and n.signing ->> 'signedAs' is not null)
-     and n.removed_at is null and not ${IS_REPLACED}
+   where not c.active and (${WAS_KEPT_DOWN} or ${WAS_LEFT_CRASHED}) and n.removed_at is null and not ${IS_REPLACED}
      and not exists (
        select from nodes other join node_components twin on twin.node_id = other.id
         where other.chain_profile_id = n.chain_profile_id and other.id <> n.id and twin.local_keys && c.local_keys
