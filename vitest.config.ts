@@ -13,7 +13,7 @@ const controlPlane = './test/set-up/control-plane.ts';
 const files = (suffix: string, otherTiers: string[] = []) => ({
   include: source.map((glob) => `${glob}/*.${suffix}.ts`),
   exclude: ['**/node_modules/**', ...otherTiers, ...leftOutFiles(process.env)],
-  experimental: { fsModuleCache: true }, // keeps transformed modules on disk
+  fsModuleCache: true, // keeps transformed modules on disk
 });
 
 /**

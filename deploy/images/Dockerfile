@@ -1,6 +1,6 @@
 # One image for every role. From the repository root: `docker build -f deploy/images/Dockerfile -t hoodcloud-controlplane:0.4.0 .`
 # Pin the two images by digest in your registry. The result has no shell and no package manager, and runs as nobody.
-FROM node:24.22.3-bookworm AS build
+FROM node:26.15.1-bookworm AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 COPY packages packages
@@ -13,9 +13,12 @@ RUN npm ci --no-audit --no-fund && npm run build:controlplane
 # gpgv verifies the signatures of releases. The final image has only its C library.
 RUN mkdir -p /gpgv/usr/bin /gpgv/usr/lib && cp /usr/bin/gpgv /gpgv/usr/bin/ \
   && ldd /usr/bin/gpgv | awk '/=>/ && $1 !~ /^libc\./ { print $3 }' | xargs cp -L -t /gpgv/usr/lib
+# Node needs libatomic, which the final image lacks.
+RUN mkdir -p /atomic/usr/lib && cp -L /usr/lib/*-linux-gnu/libatomic.so.1 /atomic/usr/lib/
 
 FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /usr/local/bin/node /usr/bin/node
+COPY --from=build /atomic/ /
 COPY --from=build /gpgv/ /
 COPY --from=build /src/dist/controlplane /opt/hoodcloud
 COPY deploy/images/ready.mjs /opt/hoodcloud/ready.mjs

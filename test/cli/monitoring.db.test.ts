@@ -137,7 +137,7 @@ describe('signing', () => {
 
   it('pages through exactly the nodes that have a signing status', async () => {
     const seen: ValidatorPage['items'] = [];
-    for (let cursor: string | null = ''; cursor !== null; ) {
+    for (let cursor: string | null = ''; cursor !== null;) {
       const page: ValidatorPage = await get(`/validators?chain_profile_id=hub&limit=3${cursor && `&cursor=${cursor}`}`);
       seen.push(...page.items);
       cursor = page.next_cursor;

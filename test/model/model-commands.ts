@@ -1,6 +1,6 @@
 import { ROLLOUT_CONTROLS } from '@hoodcloud/domain/state/rollout-control';
 import type { RolloutWorld } from '@hoodcloud/domain/testing/rollout-world';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Happening } from './happenings.ts';
 import * as happenings from './happenings.ts';

@@ -1,6 +1,6 @@
 import { MIGRATION_TYPES } from '@hoodcloud/domain/state/rollout-strategy-name';
 import { Coverage } from '@hoodcloud/domain/testing/coverage';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { keepFigures } from '../proofs/keep-figures.ts';
 import { bringToEnd } from './bring-to-end.ts';
@@ -46,7 +46,7 @@ afterAll(() => bench.close());
 
 /** One rollout, whatever its seed lets happen to it. @throws with what repeats it */
 async function play(seed: number, coverage: Coverage): Promise<void> {
-  const property = fc.asyncProperty(aRun, async ({ size, rollout, commands }) => {
+  const property = fc.property(aRun, async ({ size, rollout, commands }) => {
     const real = await bench.rollout(size, rollout, coverage);
     const model: Model = { world: (await real.untilQuiet()).world };
     await fc.asyncModelRun(() => ({ model, real }), [START, ...commands]);

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ensureToolchain } from '../../tools/agent-package/toolchain.mjs';
 import { condaProgram } from '../../tools/bootstrap/conda-program.mjs';
 import { mustRun } from '../../tools/compat/must-run.ts';
-import { cached } from '../../tools/compat/release-libraries.ts';
+import { imageNode } from '../../tools/images/build-images.mjs';
 import { downloadToCache } from '../../tools/temporal/download.mjs';
 import { type InstalledPackage, installPackage } from './installed-package.ts';
 
@@ -22,7 +22,7 @@ const LONG = 1_200_000;
 const TOOLS = {
   temporal: 'exec /opt/real/temporal "$@"',
   micromamba: 'mkdir -p "$4/bin" && ln -s /opt/real/temporal "$4/bin/temporal"',
-  go: `[ "$1" = env ] && exec echo go1.26.0
+  go: `[ "$1" = env ] && exec echo go1.27.0
 test -f main.go -a -f go.sum || exit 1
 while [ "$1" != -o ]; do shift; done
 cat >"$2" <<'END'
@@ -32,16 +32,6 @@ exec /opt/real/temporal server start-dev --headless --db-filename "$2" --port "$
 END
 chmod +x "$2"`,
 };
-
-async function nodeOf(major: number): Promise<string> {
-  if (process.versions.node.startsWith(`${major}.`)) return process.execPath;
-  if (major === 24) return (await ensureToolchain(process.arch)).node;
-  const name = `node-linux-${process.arch}`;
-  const folder = await cached(`${name}-${major}`, async (target) => {
-    await mustRun('npm', ['install', '--ignore-scripts', '--prefix', target, `${name}@${major}`], target);
-  });
-  return join(folder, 'node_modules', name, 'bin/node');
-}
 
 describe.runIf(hostsAvailable())('the package on a host with only Node', { timeout: LONG }, () => {
   const mirror = createServer(({ url }, response) => {
@@ -55,8 +45,8 @@ describe.runIf(hostsAvailable())('the package on a host with only Node', { timeo
   let host: Host;
 
   const urlOf = (file: string): string => `http://control:${(mirror.address() as AddressInfo).port}/${file}`;
-  const run = (major: number, command: string) => {
-    const path = `PATH=/opt/npm/bin:/opt/node${major}:/srv/home/bin:/usr/sbin:/usr/bin`;
+  const run = (command: string, node = '/opt/node') => {
+    const path = `PATH=/opt/npm/bin:${node}:/srv/home/bin:/usr/sbin:/usr/bin`;
     const variables = [path, 'HOME=/srv/home', `HOODCLOUD_TEMPORAL_URL=${urlOf('missing')}`];
     return host.exec('env', '-i', ...variables, 'sh', '-ec', command);
   };
@@ -73,15 +63,16 @@ describe.runIf(hostsAvailable())('the package on a host with only Node', { timeo
     const binds = [
       { source: installed.prefix, target: '/opt/npm' },
       { source: temporal, target: '/opt/real/temporal' },
+      { source: await imageNode(), target: '/opt/node/node' },
+      { source: (await ensureToolchain(process.arch)).node, target: '/opt/old-node/node' },
     ];
-    for (const major of [20, 22, 24]) binds.push({ source: await nodeOf(major), target: `/opt/node${major}/node` });
     host = await lab.up('server', { binds });
     await once(mirror.listen(0, lab.controlAddress), 'listening');
     await host.sh('for tool in $(which -a go conda mamba micromamba temporal); do mount --bind /dev/null $tool; done');
   }, LONG);
 
   beforeEach(async () => {
-    await run(20, 'hoodcloud server uninstall');
+    await run('hoodcloud server uninstall');
     await host.sh('rm -rf /srv/home /var/lib/hoodcloud-server/temporal; mkdir -p /srv/home/bin');
     requests = 0;
   }, LONG);
@@ -96,24 +87,30 @@ describe.runIf(hostsAvailable())('the package on a host with only Node', { timeo
     ['missing', 'HTTP 404'],
     ['cli.tar.gz', 'its SHA-256 is'],
   ])('fails in two lines and installs nothing when the download of %s is refused: %s', async (file, reason) => {
-    const { code, stdout, stderr } = await run(20, `HOODCLOUD_TEMPORAL_URL=${urlOf(file)} hoodcloud server install`);
+    const { code, stdout, stderr } = await run(`HOODCLOUD_TEMPORAL_URL=${urlOf(file)} hoodcloud server install`);
     const withoutProgress = (stdout + stderr).replace(/.*Downloading the Temporal CLI.*\n/g, '');
     expect([code, withoutProgress]).toEqual([1, expect.stringMatching(`^.*${reason}.*\n  What to do: .*\n$`)]);
     expect(await host.sh("find /srv/home -type f; find /etc/systemd -name 'hoodcloud*'")).toBe('');
   });
 
-  it.each([20, 22, 24])('downloads Temporal once and serves hoodctl on Node %i', async (major) => {
+  it('says which Node it needs on an older one, and installs nothing', async () => {
+    const { code, stderr } = await run('hoodcloud server install', '/opt/old-node');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('needs Node 26 or newer')]);
+    expect(await host.sh("find /srv/home -type f; find /etc/systemd -name 'hoodcloud*'")).toBe('');
+  });
+
+  it('downloads Temporal once and serves hoodctl', async () => {
     const sha256 = createHash('sha256').update(archive).digest('hex');
     const from = `HOODCLOUD_TEMPORAL_URL=${urlOf('cli.tar.gz')} HOODCLOUD_TEMPORAL_SHA256=${sha256}`;
-    const outcome = await run(major, `node --version; ${from} hoodcloud server install; hoodctl join-command`);
-    expect(outcome, outcome.stderr).toMatchObject(prints(new RegExp(`^v${major}\\..*Ready\\..*hcenroll_`, 's')));
+    const outcome = await run(`node --version; ${from} hoodcloud server install; hoodctl join-command`);
+    expect(outcome, outcome.stderr).toMatchObject(prints(/^v26\..*Ready\..*hcenroll_/s));
     expect(outcome.stderr).not.toContain('Warning');
     expect(requests).toBe(1);
   });
 
   it.each(Object.keys(TOOLS))('gets Temporal through `%s` on the PATH', async (tool) => {
     await host.writeFile(`/srv/home/bin/${tool}`, `#!/bin/sh\n${TOOLS[tool]}\n`);
-    const outcome = await run(20, 'chmod +x /srv/home/bin/*; hoodcloud server install');
+    const outcome = await run('chmod +x /srv/home/bin/*; hoodcloud server install');
     expect(outcome, outcome.stderr).toMatchObject(prints(/Ready\./));
   });
 

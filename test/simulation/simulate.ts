@@ -32,13 +32,18 @@ function wholeNumber(name: string, text: string): number {
   return Number(text);
 }
 
-function simulate(values: { seed?: string | undefined; steps: string; nodes: string; keep: boolean }): void {
+async function simulate(values: {
+  seed?: string | undefined;
+  steps: string;
+  nodes: string;
+  keep: boolean;
+}): Promise<void> {
   const seed = values.seed ? wholeNumber('seed', values.seed) : Math.floor(Math.random() * 1_000_000);
   const steps = wholeNumber('steps', values.steps);
   const mostNodes = wholeNumber('nodes', values.nodes);
   console.log(`seed ${seed}, ${steps} steps, fleets of up to ${mostNodes} nodes`);
   const started = Date.now();
-  const { coverage, ...figures } = simulateFleets({
+  const { coverage, ...figures } = await simulateFleets({
     ...{ seed, steps, mostNodes },
     onRollout: ({ rollouts, steps: taken }) => {
       if (rollouts % 50 === 0) console.log(`${rollouts} rollouts, ${taken} steps`);
@@ -85,7 +90,7 @@ function report(coverage: Coverage): void {
 try {
   const { values } = parseArgs({ options });
   if (values.walk) walk(values);
-  else simulate(values);
+  else await simulate(values);
 } catch (error) {
   const usage = error instanceof Error && error.message.startsWith('--') ? `\n${USAGE}` : '';
   console.error(`${error instanceof Error ? error.message : String(error)}${usage}`);

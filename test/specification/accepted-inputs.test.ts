@@ -14,7 +14,7 @@ import type { ConfigEdit } from '@hoodcloud/contracts/wire/agent-v1';
 import { ownWindowHolds, policyWindowHolds } from '@hoodcloud/domain/rollout/gates/time-gates';
 import { WEEKDAYS } from '@hoodcloud/domain/time/weekly-window';
 import { zoneTime } from '@hoodcloud/domain/time/zone-time';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 // Whatever a schema accepts, the code that uses it must accept too.
@@ -43,7 +43,7 @@ it('can tell the time in every accepted zone', () => {
   for (const zone of ZONES) expect(zoneTime(NOW, zone)).toContain('2027-03-2');
 });
 
-it('finds every accepted window open, or knows when it opens', () => {
+it('finds every accepted window open, or knows when it opens', async () => {
   const clock = fc.stringMatching(/^[012]\d:[03]0$/);
   const weekly = fc.array(fc.record({ days: fc.subarray([...WEEKDAYS]), from: clock, to: clock }), { maxLength: 2 });
   const property = fc.property(fc.record({ time_zone: fc.constantFrom(...ZONES), weekly }), (given) => {
@@ -51,7 +51,7 @@ it('finds every accepted window open, or knows when it opens', () => {
     fc.pre(success);
     expect(ownWindowHolds([data], NOW).filter(({ until = 0 }) => until <= NOW)).toEqual([]);
   });
-  fc.assert(property, { seed: 1, numRuns: 40 });
+  await fc.assert(property, { seed: 1, numRuns: 40 });
 });
 
 it('reads a window that an earlier release stored with PST, and keeps it closed', () => {
@@ -63,14 +63,14 @@ it('reads a window that an earlier release stored with PST, and keeps it closed'
   expect(holds.map(({ reason }) => reason.params.opens)).toEqual(Array(2).fill(expect.stringContaining('PST is not')));
 });
 
-it('loads every accepted freeze again', () => {
+it('loads every accepted freeze again', async () => {
   const time = fc.stringMatching(/^(0000-01-01|2027-02-2[89]|9999-12-31)T(00|23):59:59(\.\d{1,6})?(Z|[+-](00|08):00)$/);
   const property = fc.property(time, time, (from, to) => {
     const { success, data } = freezeSchema.safeParse({ from, to, reason: 'x' });
     fc.pre(success);
     expect(freezeSchema.parse(data)).toEqual(data);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it('makes every accepted config edit once, or refuses it with a reason', async () => {
@@ -83,7 +83,7 @@ it('makes every accepted config edit once, or refuses it with a reason', async (
   };
   const key = fc.stringMatching(/^(a|b|__proto__|<<|\(|"c\.d"|\[[01]\])(\.(a|length|0x1)|\[0\])?$/);
   const sets = fc.dictionary(key, fc.jsonValue({ maxDepth: 2 }), { maxKeys: 2 });
-  const property = fc.asyncProperty(fc.constantFrom(...Object.entries(files)), sets, async ([format, text], set) => {
+  const property = fc.property(fc.constantFrom(...Object.entries(files)), sets, async ([format, text], set) => {
     const { success, data } = configEditsSchema.safeParse([{ path: '/a', format, set }]);
     fc.pre(success);
     const { edit } = readConfigEdit(wireConfigEdit(data[0]) as ConfigEdit, 'edit');

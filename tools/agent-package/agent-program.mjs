@@ -12,12 +12,13 @@ import {
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { lockHash } from '../bootstrap/locked-packages.mjs';
 import { cacheDir, ROOT } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
 import { step } from '../bootstrap/step.mjs';
 import { temporalClientOnly } from '../build/engine-client.mjs';
-import { ensureToolchain, lockHash } from './toolchain.mjs';
+import { ensureToolchain, TOOLCHAIN } from './toolchain.mjs';
 
 /** Node looks for the agent inside itself when this fuse is flipped; the value is Node's own. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
@@ -43,7 +44,7 @@ const SEA_CONFIG = {
  */
 export async function agentProgram(arch = process.arch) {
   const script = await bundle();
-  const hash = createHash('sha256').update(script).update(JSON.stringify(SEA_CONFIG)).update(lockHash());
+  const hash = createHash('sha256').update(script).update(JSON.stringify(SEA_CONFIG)).update(lockHash(TOOLCHAIN));
   const target = join(cacheDir(), `agent-${arch}-${hash.digest('hex').slice(0, 16)}`, 'hoodcloud-agent');
   if (!existsSync(target)) {
     const { node, postject } = await ensureToolchain(arch);

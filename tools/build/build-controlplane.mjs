@@ -39,7 +39,7 @@ const COMMON = {
   absWorkingDir: ROOT,
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   minifySyntax: true,
   minifyWhitespace: true, // names are kept for stack traces and logs
   legalComments: 'none',

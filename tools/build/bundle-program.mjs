@@ -19,7 +19,7 @@ await build({
   outfile: resolve(file),
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   format: 'esm',
   legalComments: 'none',
   logLevel: 'warning',

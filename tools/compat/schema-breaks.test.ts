@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Comparison, type Schema, schemaBreaks } from './schema-breaks.ts';
 
@@ -66,7 +66,7 @@ it('a recursive schema is compared once', () => {
   expect(breaks('output', tree(text), tree(nullable))).toContain('x.name may now be null');
 });
 
-it('an unchanged schema passes, and a field removed at any depth is named', () => {
+it('an unchanged schema passes, and a field removed at any depth is named', async () => {
   const wrappers = fc.array(
     fc.constantFrom<(inner: Schema) => Schema>(
       (inner) => object({ inner }, 'inner'),
@@ -84,5 +84,5 @@ it('an unchanged schema passes, and a field removed at any depth is named', () =
       expect.stringMatching(/\.gone was removed$/),
     ]);
   });
-  fc.assert(property, { seed: 18 });
+  await fc.assert(property, { seed: 18 });
 });

@@ -29,7 +29,7 @@ export async function goTool(name) {
   const target = join(cacheDir(), 'bin', `${name}-${version}`);
   if (existsSync(target)) return target;
   if (!findOnPath('go'))
-    throw new SetupError(`${name} is built with Go, which is not on PATH.`, 'install Go 1.26 or newer.');
+    throw new SetupError(`${name} is built with Go, which is not on PATH.`, 'install Go 1.27 or newer.');
   mkdirSync(join(cacheDir(), 'bin'), { recursive: true });
   const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-go-tool-'));
   try {

@@ -12,7 +12,7 @@ import { gzipSync } from 'node:zlib';
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 const OUTPUT = join(FOLDER, '../../packages/controlplane/src/config-rendering/go-template.wasm.gz');
 /** Pinned, because the output depends on it. Other Go versions download this one automatically. */
-const TOOLCHAIN = 'go1.26.8';
+const TOOLCHAIN = 'go1.27.5';
 
 /** Builds the program and returns it gzipped, without a time stamp. */
 export function buildGoTemplate() {

@@ -14,7 +14,7 @@ const NOBODY = 'nonroot:x:65532:65532::/nonexistent:/usr/sbin/nologin';
 const ROOTS = {
   controlplane: [
     '--variant=extract',
-    '--include=libc6,libstdc++6,libgcc-s1,gpgv',
+    '--include=libc6,libatomic1,libstdc++6,libgcc-s1,gpgv',
     `--customize-hook=mkdir -p "$1/etc" "$1/tmp" && chmod 1777 "$1/tmp" && echo "${NOBODY}" >"$1/etc/passwd" && echo nonroot:x:65532: >"$1/etc/group"`,
   ],
   'stand-ins': [

@@ -1,6 +1,6 @@
 import { copyFileSync, cpSync, linkSync, mkdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { ensureToolchain } from '../agent-package/toolchain.mjs';
+import { ensureLockedPackages } from '../bootstrap/locked-packages.mjs';
 import { ROOT } from '../bootstrap/paths.mjs';
 import { runCollected } from '../bootstrap/run-command.mjs';
 import { SetupError } from '../bootstrap/setup-error.mjs';
@@ -30,10 +30,16 @@ export async function controlPlaneFiles() {
   return {
     Dockerfile: join(SOURCE, 'Dockerfile.debian'),
     'rootfs.tar': await baseLayer('controlplane'),
-    node: (await ensureToolchain(process.arch)).node,
+    node: await imageNode(),
     controlplane: join(ROOT, 'dist/controlplane'),
     'ready.mjs': join(SOURCE, 'ready.mjs'),
   };
+}
+
+/** @returns {Promise<string>} the path of the Node that the control plane's image holds */
+export async function imageNode() {
+  const modules = await ensureLockedPackages('tools/images', process.arch, 'Node for the image');
+  return join(modules, `node-linux-${process.arch}/bin/node`);
 }
 
 async function standInFiles() {
@@ -41,7 +47,7 @@ async function standInFiles() {
   if (temporal.kind !== 'program' || basename(temporal.path) !== 'temporal-dev-server') {
     throw new SetupError(
       'The Temporal image needs the server built from tools/temporal-dev-server.',
-      'install Go 1.26 or newer, and unset TEMPORAL_ADDRESS.',
+      'install Go 1.27 or newer, and unset TEMPORAL_ADDRESS.',
     );
   }
   return {

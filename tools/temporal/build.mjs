@@ -8,7 +8,7 @@ import { SetupError } from '../bootstrap/setup-error.mjs';
 import { step } from '../bootstrap/step.mjs';
 
 const SOURCE = join(ROOT, 'tools/temporal-dev-server');
-const OLDEST_GO = [1, 26]; // an older patch release downloads the toolchain that go.mod requires
+const OLDEST_GO = [1, 27];
 
 /** The Go tool chain of this machine: its version as text and whether it can build the server. */
 export function goVersion() {

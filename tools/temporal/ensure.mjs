@@ -77,7 +77,7 @@ function sourcesFor(writer) {
  */
 function notFound(writer, failure) {
   const wanted = writer?.version ? ` of version ${writer.version} or newer, which the data directory needs,` : '';
-  const tools = { new: 'micromamba or Go 1.26 or newer', go: 'Go 1.26 or newer' }[writer?.kind ?? 'new'];
+  const tools = { new: 'micromamba or Go 1.27 or newer', go: 'Go 1.27 or newer' }[writer?.kind ?? 'new'];
   return new SetupError(
     `No Temporal server${wanted} ${failure ? `is installed, and ${failure}` : 'could be found or installed'}.`,
     `${failure ? 'check the network and HTTPS_PROXY, or name a mirror in HOODCLOUD_TEMPORAL_URL. Otherwise ' : ''}put the \`temporal\` CLI on PATH${tools ? `, install ${tools},` : ''} or set TEMPORAL_ADDRESS to a running server.`,

@@ -21,7 +21,7 @@ beforeEach(() => {
   downloaded = undefined;
   mkdirSync(join(home, 'bin'));
   program('cli', OLDER_CLI);
-  program('go', '[ "$1" = env ] && exec echo go1.26.0\nwhile [ "$1" != -o ]; do shift; done; cp /bin/sh "$2"');
+  program('go', '[ "$1" = env ] && exec echo go1.27.0\nwhile [ "$1" != -o ]; do shift; done; cp /bin/sh "$2"');
   program('micromamba', `echo "$@" >>${home}/calls; mkdir -p "$4/bin"; cp ${home}/bin/cli "$4/bin/temporal"`);
   vi.stubEnv('PATH', join(home, 'bin'));
   vi.stubEnv('XDG_CACHE_HOME', home);

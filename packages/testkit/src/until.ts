@@ -16,7 +16,7 @@ export async function until<T>(
   withinMs = WITHIN_MS,
 ): Promise<T> {
   const started = Date.now();
-  for (let trouble: unknown; ; ) {
+  for (let trouble: unknown; ;) {
     try {
       const found = await probe();
       if (found) return found;

@@ -105,7 +105,7 @@ export async function createRollout(api: OperatorApi, round: number, fields: obj
 
 /** Logs every thousand nodes. @throws if the rollout stops without completing, or no node finishes for minutes */
 export async function untilCompleted(pool: RolloutStand['pool'], id: string): Promise<void> {
-  for (let seen = 0; ; ) {
+  for (let seen = 0; ;) {
     const { status, succeeded } = await until(`more than ${seen} nodes to have succeeded`, async () => {
       const { rows } = await pool.query('select status, succeeded_nodes as succeeded from rollouts where id = $1', [
         id,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { PROPERTIES } from '../properties/judge.ts';
 import { nameOf } from '../run/scenario.ts';
@@ -60,12 +60,12 @@ it('leaves the pair of a release open that has not reached its node', () => {
   expect(allPairs(catalog).filter((pair) => !uncovered.includes(pair))).toEqual(['patch cancel']);
 });
 
-it('reads the name of any scenario back', () => {
+it('reads the name of any scenario back', async () => {
   const readsBack = (seed) => {
     const scenario = nextScenario(catalog, new Set(), seed);
     expect(scenarioNamed(nameOf(scenario), catalog)).toEqual(scenario);
   };
-  fc.assert(fc.property(fc.string(), readsBack), { seed: 1 });
+  await fc.assert(fc.property(fc.string(), readsBack), { seed: 1 });
 });
 
 it.each([

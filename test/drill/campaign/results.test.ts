@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach, expect, it } from 'vitest';
 import { Results } from './results.ts';
 import { RESULTS } from './verdict.ts';
@@ -21,7 +21,7 @@ const RUN = {
 beforeEach(() => rmSync(file, { force: true }));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('reads back the last verdict of each run', () => {
+it('reads back the last verdict of each run', async () => {
   const verdicts = fc.array(
     fc.record({
       run: fc.constantFrom('1', '2', '3'),
@@ -36,7 +36,7 @@ it('reads back the last verdict of each run', () => {
     const runs = [...new Set(all.map(({ run }) => run))];
     expect(new Results(file).all).toEqual(runs.map((run) => ({ ...RUN, ...all.findLast((one) => one.run === run) })));
   };
-  fc.assert(fc.property(verdicts, readsBack), { seed: 1, numRuns: 30 });
+  await fc.assert(fc.property(verdicts, readsBack), { seed: 1, numRuns: 30 });
 });
 
 it('reads a file that a spreadsheet has saved on Windows', () => {

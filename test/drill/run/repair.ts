@@ -92,6 +92,6 @@ function isWell(run: Run): boolean {
 
 /** The blocks that a validator has missed count against it for a while. */
 async function becomesWell(run: Run): Promise<boolean> {
-  for (const end = run.now + 45; run.now < end && !runsBad(run) && !isWell(run); ) await run.wait(3);
+  for (const end = run.now + 45; run.now < end && !runsBad(run) && !isWell(run);) await run.wait(3);
   return isWell(run);
 }

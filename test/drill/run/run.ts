@@ -137,7 +137,7 @@ export class Run {
 
   /** A watch waits out a stalled check, but its operator knows when the release is at fault. */
   async #waitsInVain(command: Promise<unknown>): Promise<boolean> {
-    for (let since = this.now; this.now < since + PAUSED_SECONDS; ) {
+    for (let since = this.now; this.now < since + PAUSED_SECONDS;) {
       if (await Promise.race([command.then(() => true), sleep(1_000, false)])) return false;
       const rollout = this.latest.said?.rollout;
       if (rollout?.status !== 'paused' || this.history.releases[rollout.version] !== 'bad') since = this.now;

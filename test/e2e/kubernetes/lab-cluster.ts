@@ -10,9 +10,9 @@ import { TestRegistry } from '@hoodcloud/testkit/docker-lab/test-registry';
 import type { HostLab } from '@hoodcloud/testkit/host-lab/host-lab';
 import { runCommand } from '@hoodcloud/testkit/host-lab/lab-command';
 import { KubeConfig } from '@kubernetes/client-node';
-import { ensureToolchain } from '../../../tools/agent-package/toolchain.mjs';
 import { clusterPath } from '../../../tools/deploy/cluster-path.mjs';
 import { baseLayer } from '../../../tools/images/base-layers.mjs';
+import { imageNode } from '../../../tools/images/build-images.mjs';
 import { controlPlaneImage } from '../../deploy/cluster-images.ts';
 
 export const NAMESPACE = 'chain';
@@ -104,7 +104,7 @@ export class LabCluster {
     const image = controlPlaneImage({
       Dockerfile: join(ROOT, 'deploy/images/Dockerfile.debian'),
       'rootfs.tar': await baseLayer('controlplane'),
-      node: (await ensureToolchain(process.arch)).node,
+      node: await imageNode(),
       controlplane,
       'ready.mjs': join(ROOT, 'deploy/images/ready.mjs'),
     });

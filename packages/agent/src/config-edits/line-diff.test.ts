@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { changedLines, unifiedDiff } from './line-diff.ts';
 
@@ -40,13 +40,13 @@ it('shows nothing for equal texts, and texts that have nothing in common as one 
   expect(diffLines(long, other).places).toBe('1-3000');
 });
 
-it('makes a diff by which git turns any text into any other', () => {
+it('makes a diff by which git turns any text into any other', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hoodcloud-diff-'));
   const lines = fc
     .array(fc.constantFrom('a', 'b', 'c', ''), { maxLength: 12 })
     .map((all) => all.map((l) => `${l}\n`).join(''));
   try {
-    fc.assert(
+    await fc.assert(
       fc.property(lines, lines, (old, now) => {
         fc.pre(old !== now && old !== '' && now !== '');
         writeFileSync(join(folder, 'f'), old);

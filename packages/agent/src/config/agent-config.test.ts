@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseAgentConfig } from './agent-config.ts';
 
@@ -164,7 +164,7 @@ it('reads every scalar of env as text', () => {
   expect(sidecar?.runtime).toMatchObject({ env: { A: 'true', B: 'null', C: '', 4: '1.5' } });
 });
 
-it('either reads a damaged file or names a line of it', () => {
+it('either reads a damaged file or names a line of it', async () => {
   const edit = fc.record({
     at: fc.nat(GOOD.length),
     cut: fc.nat(20),
@@ -180,7 +180,7 @@ it('either reads a damaged file or names a line of it', () => {
       });
     }
   });
-  fc.assert(property, { seed: 20, numRuns: 100 });
+  await fc.assert(property, { seed: 20, numRuns: 100 });
 });
 
 it('keeps values as they were typed, and takes aliases, durations and a trailing slash', () => {

@@ -36,8 +36,7 @@ export function integer(least: number, most: number): z.ZodMiniNumberFormat {
 
 /** What a rule found wrong. `path` leads from the checked value to the field. */
 export type Problem =
-  | { readonly path?: readonly PropertyKey[]; readonly message: string }
-  | { readonly missing: string };
+  { readonly path?: readonly PropertyKey[]; readonly message: string } | { readonly missing: string };
 
 /** A check that needs code. It runs only on a value that has no other problem. */
 export function rule<Value>(problemOf: (value: Value) => Problem | null): z.core.$ZodCheck<Value> {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { reconnectDelayMs } from './gateway-client.ts';
 
@@ -14,8 +14,8 @@ it('grows with each failure up to a cap, and never below the window', () => {
   expect(reconnectDelayMs(1, 90_000, 1)).toBe(90_000);
 });
 
-it('is never negative and never beyond cap or window', () => {
-  fc.assert(
+it('is never negative and never beyond cap or window', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.nat(600_000),

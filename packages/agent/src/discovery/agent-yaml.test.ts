@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseAgentConfig } from '../config/agent-config.ts';
 import { agentYamlText } from './agent-yaml.ts';
@@ -23,7 +23,7 @@ function discoveryWith(text: string, password = 'secret'): Discovery {
   };
 }
 
-it('text from the host stays text in agent.yaml and on the terminal', () => {
+it('text from the host stays text in agent.yaml and on the terminal', async () => {
   const textOf = (...pieces: string[]) =>
     fc
       .array(fc.constantFrom(...'\x1b\x9b\x7f\x85\t#:"\' &*|é\\', ': ', ' #', ...pieces), { minLength: 1 })
@@ -36,7 +36,7 @@ it('text from the host stays text in agent.yaml and on the terminal', () => {
       expect(output.replace(/[\n\t]/g, '')).not.toMatch(/[\p{Cc}\u2028]/u);
     }
   });
-  fc.assert(property, { seed: 22, numRuns: 40 });
+  await fc.assert(property, { seed: 22, numRuns: 40 });
 });
 
 it('only agent.yaml gets the password', () => {

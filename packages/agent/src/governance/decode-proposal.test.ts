@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { encode, packed, plan, upgradeMessage } from '../testing/sdk-rpc-server.ts';
 import { decodeProposal } from './decode-proposal.ts';
@@ -41,8 +41,8 @@ it("takes Go's zero time and a negative height for none", () => {
   expect(upgrade).toMatchObject({ votingEndsMs: 0n, plan: { height: 0n } });
 });
 
-it('lets the last of several messages decide', () => {
-  fc.assert(
+it('lets the last of several messages decide', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('send', 'cancel', 'a', 'b')), (kinds) => {
       const messages = kinds.map((kind) => ({ send: SEND, cancel: CANCEL })[kind] ?? upgradeMessage(plan(kind, 5)));
       const upgrade = upgradeOf({ 2: messages });
@@ -52,8 +52,8 @@ it('lets the last of several messages decide', () => {
   );
 });
 
-it('cuts long text between characters', () => {
-  fc.assert(
+it('cuts long text between characters', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom('a', 'é', '€', '😀'), minLength: 1 }), (unit) => {
       const text = unit.repeat(100);
       const title = upgradeOf({ 2: CANCEL, 11: text })?.title ?? '';
@@ -65,9 +65,9 @@ it('cuts long text between characters', () => {
   );
 });
 
-it('keeps the number of a proposal whatever its messages and texts hold', () => {
+it('keeps the number of a proposal whatever its messages and texts hold', async () => {
   const types = ['MsgSoftwareUpgrade', 'SoftwareUpgradeProposal', 'CancelSoftwareUpgradeProposal'];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...types), fc.uint8Array({ maxLength: 60 }), (type, bytes) => {
       const message = packed(`/cosmos.upgrade.v1beta1.${type}`, bytes);
       expect(decodeProposal(encode({ 1: 7, 2: [message, wrapped(message)], 3: 2, 11: bytes }))?.id).toBe(7n);

@@ -99,7 +99,7 @@ function headerEnd(archive: Buffer): number | null {
 /** `LENGTH KEY=VALUE\n`, the length in bytes of the whole record; values are bytes, kept as latin1. */
 function parsePax(header: Buffer): Map<string, string> {
   const records = new Map<string, string>();
-  for (let at = 0; at < header.length; ) {
+  for (let at = 0; at < header.length;) {
     const space = header.indexOf(' ', at);
     const length = Number.parseInt(header.toString('latin1', at, space), 10);
     const record = header.toString('latin1', space + 1, at + length - 1);

@@ -20,7 +20,6 @@ export async function observingProgress<T>(observer: Observer, work: () => Promi
     return await context.run([...observers(), observer], work);
   } finally {
     active.delete(observer);
-    if (active.size === 0) context.disable(); // on Node.js 20 it slows every promise
   }
 }
 

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Purpose } from '@hoodcloud/domain/guards/guard-table';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { noteProgress } from '../host/work-progress.ts';
 import type { ManagedService } from './managed-service.ts';
@@ -60,7 +59,7 @@ export async function pastDoubleSignCheck<Result extends string>(
       if (!lines.some((line) => line.includes(OWN_SIGNATURE))) throw error;
     }
     // The exit has a known cause, so it is no safety stop even if the unit forbids a restart after it.
-    await stopService(service, { purpose, ifDown: 'halted', signal: timeoutSignal(STOP_MS) });
+    await stopService(service, { purpose, ifDown: 'halted', signal: AbortSignal.timeout(STOP_MS) });
     blocks ||= await check.blocks(null);
     // At a fork the chain may stand still for hours.
     if (purpose !== 'fork' && now() - beganMs > SYNC_MS + blocks * BLOCK_MS) {
@@ -83,7 +82,7 @@ async function untilInConsensus(
 ): Promise<void> {
   const { runtime, now } = parts;
   const first = await runtime.status();
-  for (const endsMs = now() + SYNC_MS; now() < endsMs; ) {
+  for (const endsMs = now() + SYNC_MS; now() < endsMs;) {
     // It says so just before it checks.
     const hasLeftSync = await check.isInConsensus();
     await wait();

@@ -1,5 +1,4 @@
 import type { RunState } from '@hoodcloud/domain/guards/run-intent';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../errors/agent-error.ts';
 import { awaitFirstKey, type KeyWait, SCRIPT_MS } from './first-key.ts';
 import { keepDown } from './keep-down.ts';
@@ -45,7 +44,7 @@ export async function unlessForeignKey<Result>(
 }
 
 async function stopForKey(service: ManagedService, state: RunState, starting: Promise<unknown>): Promise<void> {
-  const stop = { purpose: 'ban', signal: timeoutSignal(SCRIPT_MS) } as const;
+  const stop = { purpose: 'ban', signal: AbortSignal.timeout(SCRIPT_MS) } as const;
   await service.set(state);
   await Promise.allSettled([stopService(service, stop), starting]);
   // The end of the start may have lifted the hold.

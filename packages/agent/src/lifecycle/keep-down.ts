@@ -1,5 +1,4 @@
 import { type RunIntent, shouldRun } from '@hoodcloud/domain/guards/run-intent';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { isMeantToRun, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { isCrashing } from './crash-loop.ts';
 import type { ManagedService } from './managed-service.ts';
@@ -14,7 +13,7 @@ export async function keepDown(service: ManagedService): Promise<void> {
   const isFenced = needsFence(service, await service.stored(), status);
   // Cosmovisor, or the runtime at boot, may have started it.
   if (isFenced || status.state !== 'stopped')
-    await stopService(service, { purpose: 'ban', signal: timeoutSignal(STOP_MS) });
+    await stopService(service, { purpose: 'ban', signal: AbortSignal.timeout(STOP_MS) });
   if (!isFenced) await release(service);
 }
 

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { noteProgress } from '../host/work-progress.ts';
 import { isKeyUnused } from './key-check.ts';
@@ -51,7 +50,7 @@ async function startAgain(service: ManagedService, request: StartRequest, first:
     if (intent.state !== 'run') throw failure;
     // This ends the service manager's own wait, which may be long. A process that it has started may be migrating.
     if (!isPod && (status.crashed || status.state === 'waiting_restart'))
-      await stopService(service, { purpose, ifDown: 'halted', signal: timeoutSignal(STOP_MS) });
+      await stopService(service, { purpose, ifDown: 'halted', signal: AbortSignal.timeout(STOP_MS) });
     const toleratedRestarts = budgets.toleratedRestarts + (isPod ? index + 1 : 0);
     const result = await startService(service, { ...request, budgets: { ...budgets, toleratedRestarts } }).catch(
       (error: unknown) => {

@@ -1,7 +1,6 @@
 import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError, describeError } from '../errors/agent-error.ts';
 import { bootId } from '../host/process-table.ts';
 import { isGone, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
@@ -81,12 +80,12 @@ async function tryStart(service: ManagedService, request: StartRequest, regained
   const { purpose, wanted, budgets } = request;
   const { startMs, stableMs, toleratedRestarts } = budgets;
   const isAutomatic = applies('run_intent', purpose);
-  const signal = timeoutSignal(startMs);
+  const signal = AbortSignal.timeout(startMs);
   let hasRun = false;
   const onRunning = (): void => {
     hasRun = true;
   };
-  const start = { ...request, runtime, onRunning, signal: timeoutSignal(startMs + stableMs) };
+  const start = { ...request, runtime, onRunning, signal: AbortSignal.timeout(startMs + stableMs) };
   const launch = (calledOff: AbortSignal): Promise<RuntimeStatus> => {
     const until = (end: AbortSignal): AbortSignal => AbortSignal.any([end, calledOff]);
     const starting = runtime.start({
@@ -157,7 +156,7 @@ async function mayStart(service: ManagedService, purpose: Purpose): Promise<bool
 async function awaitRules(service: ManagedService, request: StartRequest): Promise<string | undefined> {
   // Somebody has started it beside the key's holder, which may have been stopped just before.
   if (service.ban !== null && !(await service.shouldRun()) && (await service.parts.runtime.status()).wasStartedInHold)
-    await stopService(service, { purpose: 'undo', signal: timeoutSignal(STOP_MS) });
+    await stopService(service, { purpose: 'undo', signal: AbortSignal.timeout(STOP_MS) });
   const key = (await service.shouldRun()) ? await returningKey(service) : undefined;
   const { state, detail } = await service.stored();
   // The stop has noted a cause if it cut somebody else's start short.

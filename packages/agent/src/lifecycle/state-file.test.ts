@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { stateFile } from './state-file.ts';
 
@@ -15,5 +15,5 @@ it('the last of overlapping writes is read throughout, and stays on the disk', a
     const seen = await Promise.all(values.map((value) => stateFile(path).write(value).then(stateFile(path).read)));
     expect(new Set([...seen, JSON.parse(readFileSync(path, 'utf8'))])).toEqual(new Set([values.at(-1)]));
   };
-  await fc.assert(fc.asyncProperty(states, holds), { seed: 1, numRuns: 15 });
+  await fc.assert(fc.property(states, holds), { seed: 1, numRuns: 15 });
 });

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type OutgoingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import { ComponentProbes } from './component-probes.ts';
 import { parseSample, scrapeMetrics } from './metrics-scrape.ts';
@@ -101,8 +101,8 @@ it.each([
   expect((await scrapeMetrics(await serve(200, page), ['x'])).samples).toEqual([{ name: 'x', labels, value: 7 }]);
 });
 
-it('finds a sample among any other lines', () => {
-  fc.assert(
+it('finds a sample among any other lines', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit: fc.constantFrom(...'x{}"\\=,# 1-') })), fc.integer(), (noise, value) => {
       const samples = parseSamples([...noise, `wanted ${value}`, ...noise].join('\n'), ['x', 'wanted']);
       expect(samples.filter(({ name }) => name === 'wanted')).toEqual([{ name: 'wanted', labels: {}, value }]);

@@ -54,7 +54,7 @@ export class DiskRecovery {
   /** Resolves when nothing waits for the disk any more, or when the signal aborts. */
   async finish(signal?: AbortSignal): Promise<void> {
     const { environment, component } = this.#options;
-    for (let tries = 0; !signal?.aborted; ) {
+    for (let tries = 0; !signal?.aborted;) {
       let pauseMs = POLL_MS;
       try {
         if (!(await this.#hasWork())) return;

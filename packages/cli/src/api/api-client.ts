@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from '@hoodcloud/contracts/common/fields';
 import { type ServerSentEvent, serverSentEvents } from '@hoodcloud/contracts/http/event-stream';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { CliError } from '../core/cli-error.ts';
 import type { Credentials } from '../session/credentials-file.ts';
 import { ApiError, apiError } from './problem.ts';
@@ -34,7 +33,7 @@ export class ApiClient {
 
   /** A response that is not JSON. @throws as `get` */
   async text(path: string, query: Query = {}): Promise<string> {
-    const signal = AbortSignal.any([this.#interrupted, timeoutSignal(TIMEOUT_MS)]);
+    const signal = AbortSignal.any([this.#interrupted, AbortSignal.timeout(TIMEOUT_MS)]);
     return this.#send('GET', withQuery(path, query), { headers: {}, signal })
       .then((response) => response.text())
       .catch((error: unknown) => Promise.reject(this.#explained(error, 'GET', signal)));
@@ -83,7 +82,7 @@ export class ApiClient {
   }
 
   async #json<Answer>(method: string, path: string, body?: unknown, timeoutMs = TIMEOUT_MS): Promise<Answer> {
-    const signal = AbortSignal.any([this.#interrupted, timeoutSignal(timeoutMs)]);
+    const signal = AbortSignal.any([this.#interrupted, AbortSignal.timeout(timeoutMs)]);
     const sent = body === undefined ? {} : { body: JSON.stringify(body) };
     const headers = {
       accept: 'application/json',

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { renderOutput } from './output.ts';
@@ -10,11 +10,11 @@ const text = fc.string({
 it.each([
   ['json', JSON.parse],
   ['yaml', parse],
-])('%s output keeps every value and cannot act on a terminal', (format, read) => {
+])('%s output keeps every value and cannot act on a terminal', async (format, read) => {
   const property = fc.property(text, (title) => {
     const shown = renderOutput(format, { items: [{ title }] }, () => '');
     expect(shown.replace(/[\n\t]/g, '')).not.toMatch(/[\p{Cc}\p{Bidi_Control}\u2028]/u);
     expect(read(shown)).toEqual({ items: [{ title }] });
   });
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });

@@ -1,5 +1,5 @@
 import { oneLine } from '@hoodcloud/domain/text/printable';
-import { Box, render, Text, useInput, useStdout } from 'ink';
+import { Box, render, Text, useInput, useWindowSize } from 'ink';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { Terminal } from '../core/cli-context.ts';
 import { localTimes } from '../output/local-time.ts';
@@ -39,7 +39,7 @@ interface ScreenProps {
 
 /** Fits the parts to the terminal and handles keys: arrows and page keys scroll, `?` shows help, `q` quits. */
 export function Screen({ partsOf, colours, help, onLeave, onSight, size: fixed }: ScreenProps): ReactNode {
-  const terminal = useSize();
+  const terminal = useWindowSize();
   const { columns, rows } = fixed ?? terminal;
   const [first, setFirst] = useState(0);
   const [helping, setHelping] = useState(false);
@@ -80,19 +80,6 @@ function Lines({ lines, colours }: { readonly lines: readonly Line[]; readonly c
       {text === '' ? ' ' : localTimes(oneLine(text))}
     </Text>
   ));
-}
-
-/** The terminal's current size. */
-function useSize(): { columns: number; rows: number } {
-  const { stdout } = useStdout();
-  const read = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
-  const [size, setSize] = useState(read);
-  useEffect(() => {
-    const changed = () => setSize(read());
-    stdout.on('resize', changed);
-    return () => void stdout.off('resize', changed);
-  });
-  return size;
 }
 
 /**

@@ -28,7 +28,7 @@ export async function printEvents(io: CommandIo, path: string, flags: EventsFlag
 async function allEvents(api: ApiClient, path: string): Promise<EventView[]> {
   const items: EventView[] = [];
   let after = -1;
-  for (let next = 0; next !== after; ) {
+  for (let next = 0; next !== after;) {
     after = next;
     const page = await api.get<EventPage>(path, { after });
     items.push(...page.items);

@@ -1,5 +1,5 @@
 import { keyText, parseKey } from '@hoodcloud/domain/config/config-key';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { configEditsSchema, wireConfigEdit } from './config-edit.ts';
 import { containerChangeSchema, wireArgsChange } from './container-change.ts';
@@ -36,12 +36,12 @@ it.each([
   expect(() => edits(text)).toThrow(message);
 });
 
-it('reads every key back as it is written', () => {
+it('reads every key back as it is written', async () => {
   const name = fc.stringMatching(/^[a-z0-9 .[\]ü-]{1,5}$/);
   const property = fc.property(name, fc.array(fc.oneof(name, fc.nat(9))), (first, rest) => {
     expect(parseKey(keyText([first, ...rest]))).toEqual([first, ...rest]);
   });
-  fc.assert(property, { seed: 20 });
+  await fc.assert(property, { seed: 20 });
 });
 
 it('gives every flag of a container a value, except for true', () => {

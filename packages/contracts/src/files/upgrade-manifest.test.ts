@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { upgradeManifestSchema } from './upgrade-manifest.ts';
@@ -103,7 +103,7 @@ describe('a manifest', () => {
     },
   );
 
-  it('reports any value in a release field as a problem of the file, and never crashes', () => {
+  it('reports any value in a release field as a problem of the file, and never crashes', async () => {
     const fields = [
       'layout',
       'target_files',
@@ -115,7 +115,7 @@ describe('a manifest', () => {
       'drift',
     ];
     const keys = fc.constantFrom('path', 'url', 'member', 'files', 'linux/amd64', 'set', 'args', 'halt_config');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...fields),
         fc.anything({ key: keys, values: [fc.jsonValue({ maxDepth: 0 })] }),

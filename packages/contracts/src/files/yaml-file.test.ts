@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
@@ -31,9 +31,9 @@ describe('a scalar where text is expected', () => {
     });
   });
 
-  it('keeps any word of digits, letters, signs and points', () => {
+  it('keeps any word of digits, letters, signs and points', async () => {
     const word = fc.stringMatching(/^[+.]?[0-9a-fox._]{1,24}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(word, (typed) => read(`version: ${typed}`).version === typed),
       SEEDED,
     );
@@ -70,8 +70,8 @@ it('expands aliases and merge keys; own fields win, then the earlier map', () =>
   expect(read(text).env).toEqual({ A: '1.0', B: '2', C: '4' });
 });
 
-it('reads any JSON value as the library does', () => {
-  fc.assert(
+it('reads any JSON value as the library does', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 4 }), (any) => {
       const text = stringify({ any });
       fc.pre(!text.includes('<<'));

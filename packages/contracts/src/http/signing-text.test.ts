@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { SigningView, ValidatorView } from './signing.ts';
 import { missableText, missedShareText, missedText, signingGrids } from './signing-text.ts';
@@ -17,9 +17,9 @@ function validator(turns: string, last_turn: number, differs: Partial<SigningVie
 const drawn = (...all: ValidatorView[]) =>
   signingGrids(all, 4).map(({ rows }) => rows.map(({ cells }) => cells.join('')));
 
-it('puts the same height in each column, whenever each validator reported', () => {
+it('puts the same height in each column, whenever each validator reported', async () => {
   const markAt = (height: number) => 'SMPNF'.charAt(height % 5);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.integer({ min: 200, max: 290 }), fc.integer({ min: 1, max: 100 })), { minLength: 1 }),
       (reports) => {

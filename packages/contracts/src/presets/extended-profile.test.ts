@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { chainProfileSchema } from '../files/chain-profile.ts';
 import { parseYamlFile } from '../files/yaml-file.ts';
@@ -79,7 +79,7 @@ health: { healthy_expression: metrics.up == 1, synced_expression: "true" }`);
     expect(() => load(fields)).toThrow(message);
   });
 
-  it('never throws on malformed fields, and reads a profile without presets as before', () => {
+  it('never throws on malformed fields, and reads a profile without presets as before', async () => {
     const value = fc.oneof(fc.jsonValue({ maxDepth: 2 }), fc.constantFrom(...PRESET_NAMES));
     const some = (fields: Record<string, fc.Arbitrary<unknown>>) => fc.record(fields, { requiredKeys: [] });
     const binary = some({ name: value, extends: value, health: value, releases: value });
@@ -88,7 +88,7 @@ health: { healthy_expression: metrics.up == 1, synced_expression: "true" }`);
       health: value,
       binaries: fc.oneof(value, fc.array(fc.oneof(binary, value))),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(profile, (fields) => {
         const input = { chain_profile_id: 'x', ...fields };
         const { error } = extendedProfileSchema.safeParse(input);

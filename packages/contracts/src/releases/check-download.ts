@@ -2,7 +2,6 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 import type { Keyring } from '../signature/keyring.ts';
 import type { DownloadFinder, PublishedFacts } from './find-download.ts';
@@ -67,7 +66,7 @@ export async function checkDownload(run: Run, found: FoundFile, needsContents: b
 async function download(run: Run, file: ResolvedFile, expected?: string, keys?: Keyring): Promise<ResolvedFile> {
   const { network, downloadLimit: limit, finder } = run;
   const { name, url, signature } = file;
-  const signal = limit ? AbortSignal.any([network.signal, timeoutSignal(limit.ms)]) : network.signal;
+  const signal = limit ? AbortSignal.any([network.signal, AbortSignal.timeout(limit.ms)]) : network.signal;
   const directory = await mkdtemp(join(tmpdir(), 'hoodcloud-release-'));
   const path = join(directory, 'download');
   try {

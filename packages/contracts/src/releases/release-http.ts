@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { NO_TLS, networkErrorText } from '@hoodcloud/domain/network/network-error';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { ReleaseError } from './release-error.ts';
 
 /** How release hosts are reached. */
@@ -33,7 +32,7 @@ export async function fetchSmall(
   headers: Readonly<Record<string, string>> = {},
   method: 'GET' | 'HEAD' = 'GET',
 ): Promise<SmallResponse> {
-  const signal = AbortSignal.any([network.signal, timeoutSignal(TIMEOUT_MS)]);
+  const signal = AbortSignal.any([network.signal, AbortSignal.timeout(TIMEOUT_MS)]);
   try {
     const response = await network.fetch(url, { method, headers, signal });
     const chunks: Uint8Array[] = [];

@@ -47,7 +47,7 @@ export async function dashboardPages(
     maxAge: '365d',
     preCompressed: true,
     schemaHide: true,
-    setHeaders: (response) => void response.setHeader('x-content-type-options', 'nosniff'),
+    setHeaders: (reply) => void reply.header('x-content-type-options', 'nosniff'),
   });
 }
 

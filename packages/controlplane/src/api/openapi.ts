@@ -127,7 +127,7 @@ function relaxBody({ requestBody }: OpenAPIV3_1.OperationObject, document: OpenA
 function dropUnused(document: OpenAPIV3_1.Document): void {
   const schemas = document.components?.schemas;
   if (!schemas) return;
-  for (let dropped = -1; dropped !== 0; ) {
+  for (let dropped = -1; dropped !== 0;) {
     const text = JSON.stringify(document);
     const unused = Object.keys(schemas).filter((name) => !text.includes(`"#/components/schemas/${name}"`));
     for (const name of unused) delete schemas[name];

@@ -137,7 +137,7 @@ async function startWorker(): Promise<Worker> {
   });
   await once(worker, 'message');
   // An idle worker has no other error listener. If it crashes, the next batch fails and reports that.
-  return worker.on('error', (error) => process.emitWarning(`template worker: ${error.message}`));
+  return worker.on('error', (error: Error) => process.emitWarning(`template worker: ${error.message}`));
 }
 
 /** Go ends the whole program when a template exhausts its memory or stack. */

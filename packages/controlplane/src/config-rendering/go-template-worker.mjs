@@ -28,7 +28,7 @@ parentPort.postMessage('ready');
  * of memories, a flag for "has a maximum", and the minimum.
  */
 function withMemoryLimit(wasm, pages) {
-  for (let at = 8; at < wasm.length; ) {
+  for (let at = 8; at < wasm.length;) {
     const [size, content] = readUnsigned(wasm, at + 1);
     if (wasm[at] === MEMORY_SECTION) {
       const limited = [1, 1, ...unsigned(readUnsigned(wasm, content + 2)[0]), ...unsigned(pages)];

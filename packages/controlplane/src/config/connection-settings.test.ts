@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import pg from 'pg';
 import { afterAll, expect, it } from 'vitest';
 import { TestAuthority } from '../testing/gateway/certificates.ts';
@@ -32,7 +32,7 @@ it.each([
   expect(() => read(env)).not.toThrow(/hunter2/);
 });
 
-it('any password reaches the driver unchanged, with every form of URL', () => {
+it('any password reaches the driver unchanged, with every form of URL', async () => {
   const urls = [
     'postgres://me:old,er@db:6432/name?sslmode=require',
     'postgresql://me@[::1]/name?password=old',
@@ -40,7 +40,7 @@ it('any password reaches the driver unchanged, with every form of URL', () => {
     'postgres:///name?host=/run/postgresql',
   ];
   const password = fc.string({ unit: 'grapheme', minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...urls), password, (url, HOODCLOUD_DATABASE_PASSWORD) => {
       const config = read({ DATABASE_URL: url, HOODCLOUD_DATABASE_DIRECT_URL: url, HOODCLOUD_DATABASE_PASSWORD });
       expect(config.databaseDirectUrl).toBe(config.databaseUrl);

@@ -64,14 +64,3 @@ export function batched<Item, Answer = void>(
       if (!running) void run();
     });
 }
-
-/** `Map.groupBy`, which Node 20 lacks. */
-export function groupBy<Row, Key>(rows: readonly Row[], keyOf: (row: Row) => Key): Map<Key, [Row, ...Row[]]> {
-  const groups = new Map<Key, [Row, ...Row[]]>();
-  for (const row of rows) {
-    const group = groups.get(keyOf(row));
-    if (group) group.push(row);
-    else groups.set(keyOf(row), [row]);
-  }
-  return groups;
-}

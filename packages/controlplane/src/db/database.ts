@@ -53,7 +53,9 @@ export function openPool(
  */
 export function openDatabase(pool: pg.Pool, queryTimeoutMs = 0): Database {
   const connect = (): Promise<PostgresPoolClient> => checkOut(pool, queryTimeoutMs);
-  return new Kysely<Tables>({ dialect: new Dialect({ pool: { connect, end: () => pool.end() } }) });
+  return new Kysely<Tables>({
+    dialect: new Dialect({ pool: { connect, options: pool.options, end: () => pool.end() } }),
+  });
 }
 
 async function checkOut(pool: pg.Pool, timeoutMs: number): Promise<PostgresPoolClient> {

@@ -1,6 +1,5 @@
 import { backoffMs } from '@hoodcloud/domain/network/backoff';
 import type { Transaction } from 'kysely';
-import { groupBy } from './batched.ts';
 import type { Database } from './database.ts';
 import type { Tables } from './generated/tables.ts';
 
@@ -26,7 +25,7 @@ export interface Outbox<Row> {
 export async function deliverBatch<Row>(db: Database, outbox: Outbox<Row>, limit: number): Promise<number> {
   return db.transaction().execute(async (tx) => {
     const rows = await outbox.claim(tx, limit);
-    const groups = groupBy(rows, (row) => outbox.addressOf(row));
+    const groups = Map.groupBy(rows, (row) => outbox.addressOf(row));
     const outcomes = await Promise.all(
       [...groups.values()].map(async (group) => ({ group, error: await attempt(outbox, group) })),
     );

@@ -1,5 +1,4 @@
 import type { Pool } from 'pg';
-import { groupBy } from './batched.ts';
 
 /** One column as the catalogue shows it. */
 interface Column {
@@ -59,7 +58,7 @@ function interfaceName(table: string): string {
 /** TypeScript of every table of a migrated database, for kysely. */
 export async function generateTableTypes(pool: Pool): Promise<string> {
   const { rows } = await pool.query<Column>(COLUMNS);
-  const tables = groupBy(rows, ({ table }) => table);
+  const tables = Map.groupBy(rows, ({ table }) => table);
   const lines = [
     '// Generated from the migrated database by `npm run generate`; do not edit.',
     "import type { Generated, GeneratedAlways } from 'kysely';",

@@ -4,8 +4,11 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
 
-/** The server in tools/temporal-dev-server/go.mod. That program has no version flag. */
-export const GO_BUILD_VERSION = '1.32.1';
+/**
+ * The server in tools/temporal-dev-server/go.mod. That program has no version flag. It stays on 1.32, because 1.33 adds
+ * columns to the SQLite schema and has no migration for an existing file.
+ */
+export const GO_BUILD_VERSION = '1.32.4';
 /** The server that release 0.1.0 built with Go. */
 const FIRST_GO_BUILD_VERSION = '1.32.1';
 const MARKER = 'server.json';

@@ -3,7 +3,6 @@ import { alertOf } from '@hoodcloud/domain/node-health/node-alerts';
 import { missesForLackOfBlocks, problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
-import { groupBy } from '../db/batched.ts';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, type StoredIncident } from '../incidents/lasting-incidents.ts';
@@ -38,7 +37,7 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
       const around: Surroundings = {
         isRecovering: recovering,
         haltedChains: new Set(halts.flatMap(({ chain, isExcused }) => (isExcused ? [] : (chain ?? [])))),
-        offlineHosts: groupBy(silent, (node) => hostOf(node).id),
+        offlineHosts: Map.groupBy(silent, (node) => hostOf(node).id),
       };
       const cutOff = members.filter((one) => missesForLackOfBlocks(one) && !one.isReplaced);
       const findings = [

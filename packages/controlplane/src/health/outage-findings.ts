@@ -2,7 +2,6 @@ import { someNames } from '@hoodcloud/contracts/http/timed-fork-text';
 import { chainAdvancing } from '@hoodcloud/domain/health/chain-height';
 import { messageOf, reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
-import { groupBy } from '../db/batched.ts';
 import type { Db } from '../db/database.ts';
 import { type Finding, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { isUnobserved } from '../nodes/node-conditions.ts';
@@ -85,7 +84,7 @@ export async function haltFindings(
 
 /** One finding for each offline host, or for all those that fell silent together. */
 export function hostFindings({ offlineHosts, isRecovering }: Surroundings): Finding[] {
-  const byMinute = groupBy([...offlineHosts], ([, nodes]) => Math.floor(lastHeard(nodes) / 60_000));
+  const byMinute = Map.groupBy([...offlineHosts], ([, nodes]) => Math.floor(lastHeard(nodes) / 60_000));
   return [...byMinute].flatMap(([minute, hosts]) => {
     const areMany = hosts.length > FEW_HOSTS;
     const each = hosts.map(([id, nodes]) => ({ ...offlineFinding(id, nodes), isExcused: isRecovering || areMany }));

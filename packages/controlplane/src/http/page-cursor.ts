@@ -84,6 +84,6 @@ export async function newestFirst<Schema, From extends keyof Schema, Row extends
     page = page.where(sql<boolean>`${at} <= ${lastAt} and (${at} < ${lastAt} or ${follows})`);
   }
   page = page.orderBy(at, 'desc').orderBy(id, ties);
-  const rows = (await page.limit(limit + 1).execute()) as (Row & { cursor_at: string })[];
+  const rows = (await page.limit(limit + 1).execute()) as unknown as (Row & { cursor_at: string })[];
   return toPage(rows, limit, toItem, (row) => [row.cursor_at, row.id]);
 }

@@ -9,7 +9,6 @@ import { ZONE_LABEL } from '@hoodcloud/domain/plan/plan-share';
 import { agentRelease, isAgentOutdated } from '@hoodcloud/domain/release/agent-binary';
 import { APPLICATION_HEALTHS } from '@hoodcloud/domain/state/node-state';
 import { type Selectable, sql } from 'kysely';
-import { groupBy } from '../db/batched.ts';
 import { containsText, type Db } from '../db/database.ts';
 import type { NodeComponentsTable, NodeConfigStateTable, NodesTable } from '../db/generated/tables.ts';
 import { decodeCursor, toPage } from '../http/page-cursor.ts';
@@ -104,7 +103,7 @@ async function componentsOf(db: Db, nodeIds: readonly string[]): Promise<Map<str
     .where('c.node_id', '=', sql<string>`any(${[...nodeIds]}::uuid[])`)
     .orderBy('c.binary_name')
     .execute();
-  return groupBy(rows, ({ node_id }) => node_id);
+  return Map.groupBy(rows, ({ node_id }) => node_id);
 }
 
 function nodeView(

@@ -1,6 +1,6 @@
 import { EVENT_KINDS, NOTIFICATION_EVENTS } from '@hoodcloud/contracts/common/event-kinds';
 import type { EventView } from '@hoodcloud/contracts/http/events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { pausedEvent } from '../testing/notifications/paused-event.ts';
 import { wants } from './channel-filter.ts';
@@ -91,7 +91,7 @@ it.each(PEOPLE)('%s gets warning incidents by default', (type) => {
   expect(['info', 'warning', 'critical'].map(gets)).toEqual([false, true, true]);
 });
 
-it('a channel gets the end of exactly those incidents whose opening it gets', () => {
+it('a channel gets the end of exactly those incidents whose opening it gets', async () => {
   const severities = fc.constantFrom('info', 'warning', 'critical');
   const configs = fc.record({
     type: fc.constantFrom(...PEOPLE, 'pagerduty', 'webhook'),
@@ -101,7 +101,7 @@ it('a channel gets the end of exactly those incidents whose opening it gets', ()
     min_severity: severities,
   });
   const categories = fc.constantFrom('version_drift', 'upgrade_not_ready');
-  fc.assert(
+  await fc.assert(
     fc.property(configs, severities, categories, (config, severity, category) => {
       const { opened, resolved } = incident(severity, category);
       expect(wants(config, resolved)).toBe(wants(config, opened));

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as tar from 'tar';
 import { afterAll, describe, expect, it } from 'vitest';
 import { addressing, type InstalledService, installCommand, installedService, keeping } from './installed-service.ts';
@@ -19,13 +19,13 @@ function installed(
   return installedService(join(folder, 'unit'));
 }
 
-it('reads back any command and variable that was written', () => {
+it('reads back any command and variable that was written', async () => {
   const word = fc.string({ unit: fc.constantFrom(...'an=-/ "\'\\$%\n\r\té') });
   const property = fc.property(fc.array(word, { minLength: 1 }), word, (command, PATH) => {
     const written = { command, environment: { PATH } };
     expect(readUnit(serverUnit({ ...written, dataDir: '/data', system: true }))).toEqual(written);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it('keeps the flags that are not given again, and the directories where the service finds Temporal', () => {

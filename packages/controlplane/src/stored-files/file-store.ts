@@ -59,7 +59,7 @@ export async function writeContent(
     size += bytes.length;
     requireStorable(size);
     hash.update(bytes);
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       if (filled === CHUNK_BYTES) {
         await writeChunk(db, id, position++, chunk);
         filled = 0;

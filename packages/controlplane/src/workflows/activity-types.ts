@@ -125,8 +125,7 @@ export interface OpenedHealthCheck {
 
 /** What follows the agent's success: a health check, or none. */
 export type NextHealthCheck =
-  | OpenedHealthCheck
-  | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
+  OpenedHealthCheck | { readonly kind: 'skip'; readonly why: 'skip_validation' | 'left_stopped' };
 
 export type ValidationEnd = 'passed' | 'failed' | 'abandoned';
 

@@ -10,9 +10,7 @@ const BACKOFF = { firstMs: 500, capMs: 10_000 };
 
 /** The state of the event stream. `since` is when data last arrived, in epoch milliseconds. */
 export type LiveState =
-  | { readonly kind: 'connecting' }
-  | { readonly kind: 'live' }
-  | { readonly kind: 'lost'; readonly since: number };
+  { readonly kind: 'connecting' } | { readonly kind: 'live' } | { readonly kind: 'lost'; readonly since: number };
 
 export interface FeedListener {
   readonly onState: (state: LiveState) => void;

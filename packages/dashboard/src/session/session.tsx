@@ -9,8 +9,7 @@ const BEFORE_EXPIRY_MS = 30_000;
 
 /** The credential of the session. */
 export type Credential =
-  | { readonly kind: 'key'; readonly key: string }
-  | { readonly kind: 'oidc'; readonly tokens: Tokens };
+  { readonly kind: 'key'; readonly key: string } | { readonly kind: 'oidc'; readonly tokens: Tokens };
 
 interface Session {
   readonly api: ApiClient;

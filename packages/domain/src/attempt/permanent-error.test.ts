@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isPermanentError, isPermanentHttpStatus } from './failure-class.ts';
 
@@ -12,8 +12,8 @@ test.each(['download_failed', 'disk_full', 'action_timeout', 'engine_unreachable
   (code) => expect(isPermanentError(code)).toBe(false),
 );
 
-test('a code that this version does not know is transient', () => {
-  fc.assert(
+test('a code that this version does not know is transient', async () => {
+  await fc.assert(
     fc.property(fc.string(), (text) => !isPermanentError(`new_${text}`)),
     { seed: 18 },
   );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageOf } from '../reasons/reasons.ts';
 import { versionStep } from '../release/find/compare-versions.ts';
@@ -117,7 +117,7 @@ describe('a release', () => {
     expect(verdict({ precedents }, [policy({ releases: { ...RELEASES, after } })])).toBe(expected);
   });
 
-  it('never starts as a major step, a downgrade, a pre-release, unsigned or replaced', () => {
+  it('never starts as a major step, a downgrade, a pre-release, unsigned or replaced', async () => {
     const number = fc.nat(2);
     const version = fc.tuple(number, number, number);
     const flags = fc.record({ signed: fc.boolean(), changed: fc.boolean(), rc: fc.boolean() });
@@ -128,7 +128,7 @@ describe('a release', () => {
       const starts = verdict({ ...given, ...fleet({ versions: [from.join('.')] }) }, minors) === 'start validator';
       expect(starts).toBe(isSmallStep && draft.signed && !draft.changed && !rc);
     });
-    fc.assert(property, { seed: 1, numRuns: 1000 });
+    await fc.assert(property, { seed: 1, numRuns: 1000 });
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { chainPathOf } from './chain-paths.ts';
 import { findCut } from './cut-file.ts';
@@ -84,7 +84,7 @@ describe('the next snapshot', () => {
     expect(taken({ now: SETTLE_MS, requested: true, activeManifests: [] })).toBe(false);
   });
 
-  it('is unchanged during a rollout, whichever files are cut, broken or deleted', () => {
+  it('is unchanged during a rollout, whichever files are cut, broken or deleted', async () => {
     const damaged = (text: string) =>
       fc.oneof(
         fc.constantFrom(text, undefined, '!'),
@@ -95,7 +95,7 @@ describe('the next snapshot', () => {
       [RUNTIME]: damaged(GOOD[RUNTIME]),
       [MANIFEST]: damaged(GOOD[MANIFEST]),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(damage, (changes) => {
         const next = load(changes, { activeManifests: [MANIFEST] });
         expect(textsOf(next.files)).toEqual(GOOD);

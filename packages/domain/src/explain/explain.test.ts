@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { messageOf, REASONS, type ReasonCode } from '../reasons/reasons.ts';
 import { ROLLOUT_STRATEGIES } from '../state/rollout-strategy-name.ts';
@@ -57,8 +57,8 @@ const aWorld = fc.record({
   offlinePolicy: fc.constantFrom('skip', 'wait'),
 });
 
-test('whatever nodes, hosts, chain and operators do, the rollout and its nodes always have a reason', () => {
-  fc.assert(
+test('whatever nodes, hosts, chain and operators do, the rollout and its nodes always have a reason', async () => {
+  await fc.assert(
     fc.property(aWorld, fc.array(randomStep(1), { maxLength: 40 }), ({ nodes, ...rollout }, steps) => {
       const world = aPendingWorld(nodes, rollout);
       for (const step of [START, ...steps]) {

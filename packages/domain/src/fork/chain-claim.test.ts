@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type ArmedRollout, type ChainPace, type Claimant, decideClaim, mustGiveBack } from './chain-claim.ts';
 
@@ -57,7 +57,7 @@ it.each([
   expect(decideClaim(PATCH, [ARMED], chain).kind).toBe(kind);
 });
 
-it('never accepts a patch that has to give the chain back at once, and none keeps it until the height', () => {
+it('never accepts a patch that has to give the chain back at once, and none keeps it until the height', async () => {
   const interval = fc.option(fc.integer({ min: 100, max: 600_000 }));
   const property = fc.property(
     fc.integer({ min: -50, max: 3_000 }),
@@ -69,7 +69,7 @@ it('never accepts a patch that has to give the chain back at once, and none keep
       if (isDue) expect(decideClaim({ ...PATCH, healthWaitMs }, [ARMED], ahead(blocks, ms)).kind).toBe('refused');
     },
   );
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it("takes no spelling of the fork's version for a patch", () => {

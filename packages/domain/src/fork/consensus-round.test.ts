@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { consensusRoundOf, hasQuorum, votedShare } from './consensus-round.ts';
 
@@ -45,8 +45,8 @@ it('does not count validators that stopped between their two votes', () => {
   });
 });
 
-it('needs more than two thirds, exactly, at any size', () => {
-  fc.assert(
+it('needs more than two thirds, exactly, at any size', async () => {
+  await fc.assert(
     fc.property(fc.bigInt({ min: 1n, max: 2n ** 58n }), (third) => {
       const at = (voted: bigint) => consensusRoundOf(state('9/0/4', round(`${voted}/${third * 3n}`)), null);
       const [exactly, above] = [at(third * 2n), at(third * 2n + 1n)];
@@ -57,12 +57,12 @@ it('needs more than two thirds, exactly, at any size', () => {
   );
 });
 
-it('gives nothing for answers of another form', () => {
+it('gives nothing for answers of another form', async () => {
   for (const tally of ['0/0', '41/40', '-1/40', 'x']) {
     expect(consensusRoundOf(state('101/0/4', round(tally)), status())).toBeNull();
   }
   expect(consensusRoundOf(state('101/7/4', round('20/40')), status())).toBeNull();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), (a, b) => consensusRoundOf({ round_state: a }, b) === null),
     { seed: 1 },
   );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ChainFacts } from '../health/chain-height.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
@@ -82,7 +82,7 @@ describe('a rollout with a height alone', () => {
     expect(decide({ height: 400, heightGrewAt: LONG_AGO }, { chain })).toBe(STARTS);
   });
 
-  test('never starts a running node that is two or more blocks before an announced fork', () => {
+  test('never starts a running node that is two or more blocks before an announced fork', async () => {
     const notices = fc.constantFrom(null, plan, haltMessage);
     const rollouts = fc.constantFrom({}, BY_PLAN, { stage: true, activation: 'height' } as const);
     const node = fc.record({
@@ -95,7 +95,7 @@ describe('a rollout with a height alone', () => {
       const chain = { bestHeight: fork.height + ahead, haltNoticeHeights: [H] };
       expect(decide(fork, { rollout, chain })).toMatch(/^wait /);
     });
-    fc.assert(property, { seed: 18, numRuns: 500 });
+    await fc.assert(property, { seed: 18, numRuns: 500 });
   });
 });
 

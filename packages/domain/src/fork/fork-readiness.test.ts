@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NODE_UPGRADE_STATUSES } from '../state/node-upgrade-status.ts';
 import { ROLLOUT_STATUSES } from '../state/rollout-status.ts';
@@ -122,7 +122,7 @@ describe('before the height', () => {
     expect(judge('before', { stageState: 'staged', rolloutStatus: 'paused' }, 'staged').isReady).toBe(false);
   });
 
-  it('no node is ready unless it is online, running and armed by a running rollout', () => {
+  it('no node is ready unless it is online, running and armed by a running rollout', async () => {
     const facts = fc.record({
       status: fc.constantFrom(null, ...NODE_UPGRADE_STATUSES),
       stageState: fc.constantFrom('armed', 'armed', null, ...STAGE_STATES),
@@ -132,7 +132,7 @@ describe('before the height', () => {
       runsTarget: fc.boolean(),
       position: fc.record({ down: fc.boolean() }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(facts, (node) => {
         const isArmed = node.status === 'pending' && node.stageState === 'armed' && node.stageGoal === 'armed';
         const willSwap = isArmed && node.rolloutStatus === 'running' && node.online && !node.position.down;
@@ -158,7 +158,7 @@ describe('a node that is not ready', () => {
     expect(judge('before', changes).isInTransition).toBe(expected);
   });
 
-  it('has lost its arming whatever else goes on, and an outage alone breaks nothing', () => {
+  it('has lost its arming whatever else goes on, and an outage alone breaks nothing', async () => {
     const losses: Changes[] = [
       { stageState: 'staged' },
       { stageGoal: 'staged' },
@@ -188,7 +188,7 @@ describe('a node that is not ready', () => {
         undefined,
       ]);
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    await fc.assert(property, { seed: 1, numRuns: 500 });
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ForkPosition } from './fork-position.ts';
 import type { ForkNodeFacts, ForkReading } from './fork-readiness.ts';
@@ -192,9 +192,9 @@ describe('after the fork', () => {
   });
 });
 
-it('never blames the others while one of our nodes is offline, down, silent or not voting', () => {
+it('never blames the others while one of our nodes is offline, down, silent or not voting', async () => {
   const flags = fc.record({ online: fc.boolean(), down: fc.boolean(), answers: fc.boolean(), ownVote: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(flags, { minLength: 1, maxLength: 2 }), fc.nat(66), (all, voted) => {
       const nodes = all.map(({ online, down, answers, ownVote }) =>
         node({ online, position: { down }, reading: { answers, votes: votes(voted, { ownVote }) } }),

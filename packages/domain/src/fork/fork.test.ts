@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { setsHaltHeight } from './fork.ts';
 
@@ -10,7 +10,7 @@ const SPELLINGS = [
   'gaiad start --halt-height %',
 ];
 
-test('a halt height is found in every spelling, unless it is another height or commented out', () => {
+test('a halt height is found in every spelling, unless it is another height or commented out', async () => {
   const heights = fc.integer({ min: 1 });
   const property = fc.property(fc.constantFrom(...SPELLINGS), heights, heights, (spelling, height, other) => {
     const line = spelling.replace('%', String(height));
@@ -19,5 +19,5 @@ test('a halt height is found in every spelling, unless it is another height or c
     expect(setsHaltHeight(spelling.replace('%', `${height}0`), height)).toBe(false);
     expect(setsHaltHeight(`# ${line}\nhalt-height = 0\n`, height)).toBe(false);
   });
-  fc.assert(property, { seed: 18 });
+  await fc.assert(property, { seed: 18 });
 });

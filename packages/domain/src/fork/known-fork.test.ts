@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { forkOfRelease, isBeforeFork, type KnownFork, waitsForFork } from './known-fork.ts';
 
@@ -33,11 +33,11 @@ describe('the fork of a release', () => {
     expect(forkOfRelease(release, [mistyped, fork({ checksums: [] })])?.fork.id).toBe('f');
   });
 
-  it('is found exactly when the step from the running version includes its version', () => {
+  it('is found exactly when the step from the running version includes its version', async () => {
     const numbers = fc.tuple(fc.nat(3), fc.nat(3), fc.nat(3));
     const order = (version: number[]) => Number(version.join(''));
     const text = (version: number[]) => `v${version.join('.')}`;
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, numbers, numbers, (running, [major, minor], target) => {
         const named = [major, minor, 0];
         const release = { version: text(target), checksums: [], running: [text(running)] };

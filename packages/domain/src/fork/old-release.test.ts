@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { lacksFork } from './old-release.ts';
 
@@ -6,8 +6,8 @@ const part = fc.nat(3);
 const numbers = fc.tuple(part, part, part);
 const text = (version) => `v${version.join('.')}`;
 
-it('the version that a fork replaced lacks it, and no version from its release on does', () => {
-  fc.assert(
+it('the version that a fork replaced lacks it, and no version from its release on does', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(numbers, { minLength: 3, maxLength: 3, selector: text }), (three) => {
       const [old, release, later] = three.map(text).toSorted();
       const fork = { before: [old], release };

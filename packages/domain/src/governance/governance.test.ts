@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { governanceAnnouncements } from './governance-announcements.ts';
 import {
@@ -107,7 +107,7 @@ describe('a poll', () => {
       isAvailable: !!answer,
     }));
     const memory = { state: scheduled, failures: [], ...known };
-    for (const answers = []; ; ) {
+    for (const answers = []; ;) {
       const step = nextPollStep({ chain: 'chain', memory, voters, answers, now });
       if (step.kind === 'end') return { ...step, asked: answers.map((one) => one.node).join('') };
       const { name, answer } = step.node;
@@ -195,10 +195,10 @@ describe('a poll', () => {
     expect(poll(Array(8).fill(at(1)))).toMatchObject({ asked: 'abcdef', accepted: null });
   });
 
-  it('never cancels or revives a plan because nodes lag', () => {
+  it('never cancels or revives a plan because nodes lag', async () => {
     const height = fc.integer({ min: 1, max: 700 });
     const polls = fc.array(fc.array(height, { minLength: 1, maxLength: 3 }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.boolean(), polls, (isCancelled, heights) => {
         const end = isCancelled ? 300 : 500;
         const accepted: GovernanceReading[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { advanceChainHeight, type ChainHeight } from '../health/chain-height.ts';
 import { agreedHeight, type HeightWitness } from '../health/height-witnesses.ts';
@@ -56,7 +56,7 @@ const polls = fc.array(
   { minLength: 1, maxLength: 8 },
 );
 
-test('no single node causes or hides a plan or a proposal', () => {
+test('no single node causes or hides a plan or a proposal', async () => {
   const property = fc.property(polls, fc.nat(2), (steps, place) => {
     let memory: PollMemory = { state: null, failures: [] };
     const [proposals, announced] = [[] as UpgradeProposal[], new Map<string, string>()];
@@ -100,12 +100,12 @@ test('no single node causes or hides a plan or a proposal', () => {
       expect(standing.sort()).toEqual(real.sort());
     }
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
 function poll(memory: PollMemory, nodes, now: number): PollEnd {
   const voters = nodes.map((node) => ({ ...node, isAvailable: true }));
-  for (const answers: NodeAnswer[] = []; ; ) {
+  for (const answers: NodeAnswer[] = []; ;) {
     const step = nextPollStep({ chain: 'chain', memory, voters, answers, now });
     if (step.kind === 'end') return step;
     const { name: node, answer } = step.node;
@@ -162,21 +162,21 @@ function startedAfter(lies, honest: { height: number; grewAt: number; notice: ob
 
 const lies = fc.array(anyHeartbeat, { minLength: 1, maxLength: 4 });
 
-test('no single node causes the swap of another, whether that one follows the chain, lags or is stuck', () => {
+test('no single node causes the swap of another, whether that one follows the chain, lags or is stuck', async () => {
   const height = fc.oneof(fc.integer({ min: 1, max: H - 1 }), fc.constant(H - 1));
   const node = fc.record({ height, grewAt: fc.constantFrom(NOW, 0), notice: fc.constant(null) });
   const property = fc.property(lies, node, node, rollouts, (told, a, b, rollout) => {
     expect(startedAfter(told, [a, b], rollout).flat()).toEqual([]);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
-test('no single node keeps the others from their swap at a real halt, or takes a stuck node along', () => {
+test('no single node keeps the others from their swap at a real halt, or takes a stuck node along', async () => {
   const halted = { height: H - 1, grewAt: 0, notice: { height: H, plan: 'v2' } };
   const property = fc.property(lies, rollouts, fc.boolean(), (told, rollout, isStuck) => {
     const b = isStuck ? { height: 35, grewAt: 0, notice: null } : halted;
     for (const started of startedAfter(told, [halted, b], rollout))
       expect(started).toEqual(isStuck ? ['a'] : ['a', 'b']);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { planDraft } from './governance-announcements.ts';
 
@@ -50,7 +50,7 @@ it.each([
   expect([draft, problems]).toMatchObject([null, [{ code, stops: false }]]);
 });
 
-it('gives a usable draft only for web URLs with a valid checksum or none, whatever the info', () => {
+it('gives a usable draft only for web URLs with a valid checksum or none, whatever the info', async () => {
   const parts = [`${RELEASE}/`, 'http://h/', '%ff', '%', '/', '?checksum=', 'sha256:', HEX, '.zip', '\0', 'v1'];
   const url = fc.array(fc.constantFrom(...parts), { maxLength: 6 }).map((chosen) => chosen.join(''));
   const platform = fc.constantFrom('linux/amd64', 'linux/arm64', 'any', '__proto__', 'linux/');
@@ -60,7 +60,7 @@ it('gives a usable draft only for web URLs with a valid checksum or none, whatev
     fc.json({ maxDepth: 2 }),
     binaries.map((one) => JSON.stringify({ binaries: one })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(info, (text) => {
       const result = draftOf(text);
       for (const file of stopping(result).length === 0 ? (result.draft?.files ?? []) : []) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RolloutGroupControlKind } from '../state/rollout-group-control.ts';
 import { FAILURE_POLICIES, type FailurePolicy } from '../state/rollout-group-status.ts';
@@ -114,9 +114,9 @@ describe('every state of a group of two components', () => {
   });
 });
 
-test('long histories of three components are safe and can end', () => {
+test('long histories of three components are safe and can end', async () => {
   const moves = fc.array(fc.constantFrom(...MOVES), { minLength: 5, maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...FAILURE_POLICIES), moves, (policy, history) => {
       const world = started(policy, 3);
       for (const what of history) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type HostPart, nextHostStep } from './host-step.ts';
 
@@ -53,7 +53,7 @@ function upgrade(parts: readonly Program[]): string {
   return upgrade(parts);
 }
 
-it('a host is checked only when all of it is new, and ends all new or all old', () => {
+it('a host is checked only when all of it is new, and ends all new or all old', async () => {
   const property = fc.property(fc.array(fc.constantFrom(...FATES), { minLength: 1, maxLength: 4 }), (fates) => {
     const parts = fates.map((fate) => new Program(fate));
     const isGood = fates.every((fate) => fate === 'good');
@@ -61,7 +61,7 @@ it('a host is checked only when all of it is new, and ends all new or all old', 
     for (const { isNew, commands } of parts)
       expect([isNew, commands.CONFIRM === 'completed']).toEqual([isGood, isGood]);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it("a failed check does not interrupt another component's migration", () => {

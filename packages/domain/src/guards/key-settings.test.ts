@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { addedKeys, withLoaded } from './key-inventory.ts';
 import { changedKeySetting, keySettingsIn } from './key-settings.ts';
@@ -40,8 +40,8 @@ it.each([
   expect([false, true].map(change).map(Boolean)).toEqual(expected);
 });
 
-it('finds a flag whatever a comment beside it says', () => {
-  fc.assert(
+it('finds a flag whatever a comment beside it says', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.stringMatching(/^\/[\w.]+$/), (comment, path) => {
       expect(valuesIn(`#${comment}\nnode --wallet-dir ${path} #${comment}`)).toEqual([path]);
     }),
@@ -49,10 +49,10 @@ it('finds a flag whatever a comment beside it says', () => {
   );
 });
 
-it('counts exactly the keys on disk that are not loaded, and are new or were loaded once', () => {
+it('counts exactly the keys on disk that are not loaded, and are new or were loaded once', async () => {
   const ids = fc.subarray(['a', 'b', 'c', 'd']);
   const stored = (some) => some.map((id) => ({ id, path: id }));
-  fc.assert(
+  await fc.assert(
     fc.property(ids, fc.array(ids), ids, (atStart, lists, now) => {
       const inventory = lists.reduce((known, list) => withLoaded(known, list), {
         atStart: stored(atStart),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { observedIntent, shouldRun, stateAtStop } from './run-intent.ts';
 import { reportsDoppelganger } from './safety-stop.ts';
@@ -19,8 +19,8 @@ const anyHolder = (name) =>
     .map((facts) => holder(name, ...facts));
 const signs = ({ state, isReporting }) => state === 'loaded' && isReporting;
 
-it('bans every node beside one that signs, and never both unless both sign', () => {
-  fc.assert(
+it('bans every node beside one that signs, and never both unless both sign', async () => {
+  await fc.assert(
     fc.property(anyHolder('a'), anyHolder('b'), (a, b) => {
       const [ofA, ofB] = [startBanOf(a, [a, b]), startBanOf(b, [a, b])];
       if (signs(b)) expect(ofA).toMatchObject({ holder: 'b', holderRuns: true });
@@ -41,14 +41,14 @@ it.each([
   expect(startBanOf(standby, [old, standby])).toBeNull();
 });
 
-it('keeps a node down for a safety reason through any looks and attempts, until it is seen running', () => {
+it('keeps a node down for a safety reason through any looks and attempts, until it is seen running', async () => {
   const look = fc.record({
     state: fc.constantFrom('crashed', 'exited', 'stopped', 'masked', 'unclear'),
     isEnabled: fc.boolean(),
   });
   const stop = fc.record({ kind: fc.constantFrom('attempt', 'undo'), isDisabledValidator: fc.boolean() });
   const reason = fc.constantFrom('disabled', 'failed', 'safety_stop', 'duplicate_key', 'unconfirmed');
-  fc.assert(
+  await fc.assert(
     fc.property(reason, fc.array(fc.oneof(look, stop)), (state, events) => {
       let intent = { state, sinceMs: 0 };
       for (const event of events)

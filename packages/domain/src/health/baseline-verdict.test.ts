@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { messageOf } from '../reasons/reasons.ts';
 import { decideNext } from '../rollout/decide/decide-next.ts';
@@ -137,7 +137,7 @@ const surroundings = fc.record({
 const RUNS = { seed: 18, numRuns: process.env.HOODCLOUD_TEST_FULL ? 1_000 : 60 };
 const PATIENT = { timeout: 600_000 };
 
-test('a node that is worse than its baseline never lets the next batch start', PATIENT, () => {
+test('a node that is worse than its baseline never lets the next batch start', PATIENT, async () => {
   // Each fault shows within the first half of the health wait: what comes after the wait, no check can see.
   const fault = fc.oneof(
     fc.record({ startsIn: fc.constant(FOR_EVER) }),
@@ -147,7 +147,7 @@ test('a node that is worse than its baseline never lets the next batch start', P
     fc.record({ unhealthyFrom: between(0, 30) }),
     fc.record({ syncedAt: fc.constant(FOR_EVER) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(surroundings, fault, between(0, 100), (around, bad, startsIn) => {
       const scenario = { ...around, after: { startsIn, ...bad } };
       const checked = check(scenario, 600);
@@ -163,13 +163,13 @@ test('a node whose height has not changed for three slow heartbeats does not pas
   expect(outcome(check(scenario))).toBe('failed sync_stalled');
 });
 
-test('a good node is never rolled back, and on a live chain it lets the next batch start', PATIENT, () => {
+test('a good node is never rolled back, and on a live chain it lets the next batch start', PATIENT, async () => {
   const good = fc.record({
     startsIn: between(0, 50),
     crashesAt: maybe(between(1, 55)),
     probeFailsAt: maybe(between(0, 300)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(surroundings, good, fc.boolean(), (around, after, wasUnhealthy) => {
       const before = wasUnhealthy ? { unhealthyFrom: 0 } : {};
       const scenario = { ...around, before, after: { ...after, ...before } };
@@ -182,21 +182,25 @@ test('a good node is never rolled back, and on a live chain it lets the next bat
   );
 });
 
-test('no timer stops a breaking upgrade or a fork before its first block, however long it migrates', PATIENT, () => {
-  const migrating = fc.oneof(
-    fc.record({ startsIn: between(0, 1_000) }),
-    fc.record({
-      startsIn: between(0, 100),
-      stallsAt: fc.constant(0),
-      unhealthyFrom: maybe(between(0, 200)),
-      hangsAt: maybe(between(0, 200)),
-    }),
-  );
-  fc.assert(
-    fc.property(surroundings, fc.constantFrom('breaking', 'fork'), migrating, (around, kind, after) => {
-      const checked = check({ ...around, after, policy: { ...around.policy, kind } }, 500);
-      expect(checked.verdict.kind, outcome(checked)).not.toBe('failed');
-    }),
-    RUNS,
-  );
-});
+test(
+  'no timer stops a breaking upgrade or a fork before its first block, however long it migrates',
+  PATIENT,
+  async () => {
+    const migrating = fc.oneof(
+      fc.record({ startsIn: between(0, 1_000) }),
+      fc.record({
+        startsIn: between(0, 100),
+        stallsAt: fc.constant(0),
+        unhealthyFrom: maybe(between(0, 200)),
+        hangsAt: maybe(between(0, 200)),
+      }),
+    );
+    await fc.assert(
+      fc.property(surroundings, fc.constantFrom('breaking', 'fork'), migrating, (around, kind, after) => {
+        const checked = check({ ...around, after, policy: { ...around.policy, kind } }, 500);
+        expect(checked.verdict.kind, outcome(checked)).not.toBe('failed');
+      }),
+      RUNS,
+    );
+  },
+);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type ProbeValueRule, parseJsonPath, probeValueOf, selectJson } from './probe-value.ts';
 
@@ -20,9 +20,9 @@ it.each(['', 'a..b', 'a.', 'a b', 'a[', 'a[-1]', 'a[x]', 'a[0]b', 'a.*'])('rejec
   expect(parseJsonPath(text)).toBeNull();
 });
 
-it('finds a value at any depth', () => {
+it('finds a value at any depth', async () => {
   const step = fc.oneof(fc.nat(3), fc.string({ unit: fc.constantFrom(...'ab. [0') }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1 }), fc.integer(), (steps, value) => {
       const document = steps.reduceRight<unknown>(
         (inner, key) => (typeof key === 'number' ? [...Array(key).fill(0), inner] : { [key]: inner }),
@@ -35,8 +35,8 @@ it('finds a value at any depth', () => {
   );
 });
 
-it('reads an integer in every notation that nodes use', () => {
-  fc.assert(
+it('reads an integer in every notation that nodes use', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       const hex = value.toString(16);
       for (const written of [value, String(value), `0x${hex}`, `0x00${hex.toUpperCase()}`]) {
@@ -47,12 +47,12 @@ it('reads an integer in every notation that nodes use', () => {
   );
 });
 
-it('gives a finite number or a problem for any response', () => {
+it('gives a finite number or a problem for any response', async () => {
   const rule = fc.record({
     type: fc.constantFrom('number', 'flag', 'count'),
     path: fc.constantFrom('result', 'result.a'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), rule, (body, given) => {
       const result = read(body, given);
       expect('value' in result ? Number.isFinite(result.value) : result.problem !== '').toBe(true);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { heightOf, matchingSeries, parseSeriesSelector } from './series-selector.ts';
 
@@ -29,10 +29,10 @@ test.each(['', 'a b', 'a{', 'a{b}', 'a{b=c}', 'a{b="c" d="e"}', 'a{b=~"c"}', '{b
   },
 );
 
-test('any label value survives being written and parsed', () => {
+test('any label value survives being written and parsed', async () => {
   const escaped = (value) => value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
   const text = fc.string({ unit: fc.constantFrom('a', '"', '\\', '\n', 'n', ',', '}', '{', ' ', '=', 'é') });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text, { maxLength: 3 }), (all) => {
       const written = `m{${all.map((value, index) => `l${index}="${escaped(value)}"`).join(',')}}`;
       expect(parseSeriesSelector(written).matchers.map(({ value }) => value)).toEqual(all);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { messageOf } from '../reasons/reasons.ts';
 import { judgeSigning } from '../signing/signing-status.ts';
@@ -145,16 +145,16 @@ describe('a validator that signed before', () => {
       policy: { waitMs, minStableMs: 0 },
     });
 
-  test('never passes on the signatures of its old process', () => {
-    fc.assert(
+  test('never passes on the signatures of its old process', async () => {
+    await fc.assert(
       fc.property(timing, (times) => timed(missing(1), times).verdict.kind === 'failed'),
       { seed: 35, numRuns: 40 },
     );
   });
 
-  test('always passes with one short outage', () => {
+  test('always passes with one short outage', async () => {
     const passes = (times, from, length) => timed(missing(from, from + length), times).verdict.kind === 'healthy';
-    fc.assert(fc.property(timing, fc.nat(40), fc.nat(9), passes), { seed: 35, numRuns: 60 });
+    await fc.assert(fc.property(timing, fc.nat(40), fc.nat(9), passes), { seed: 35, numRuns: 60 });
   });
 });
 
@@ -261,13 +261,13 @@ describe('a standby that has the validator key later in its check', () => {
 
 describe('the share of missed blocks', () => {
   const twoInFive = (from) => (turn) => (turn >= from && (turn + 1000) % 5 < 2 ? 'M' : 'S');
-  const byChance = (seed, shareAt) => {
-    const draws = fc.sample(fc.noBias(fc.nat(999)), { seed, numRuns: 1500 });
+  const byChance = async (seed, shareAt) => {
+    const draws = await fc.sample(fc.noBias(fc.nat(999)), { seed, numRuns: 1500 });
     return (turn) => (draws[turn + 800] < 1000 * shareAt(turn) ? 'M' : 'S');
   };
   const results = (turnSeconds, shareAt) =>
-    Array.from({ length: 40 }, (_, seed) => {
-      const node = validator(byChance(seed, shareAt), { turnSeconds });
+    Array.fromAsync({ length: 40 }, async (_, seed) => {
+      const node = validator(await byChance(seed, shareAt), { turnSeconds });
       return upgrade(node, { before: node, blockSeconds: turnSeconds }).verdict.kind;
     });
 
@@ -276,9 +276,12 @@ describe('the share of missed blocks', () => {
     expect(outcome(checked)).toBe('failed misses_more');
   });
 
-  test.each([0.5, 2, 6])('passes a validator that misses one block of %s s in ten before and after', (turnSeconds) => {
-    expect(new Set(results(turnSeconds, () => 0.1))).toEqual(new Set(['healthy']));
-  });
+  test.each([0.5, 2, 6])(
+    'passes a validator that misses one block of %s s in ten before and after',
+    async (turnSeconds) => {
+      expect(new Set(await results(turnSeconds, () => 0.1))).toEqual(new Set(['healthy']));
+    },
+  );
 
   test.each([100, 400])('fails that release although the chain halts for %s s before it is clear', (seconds) => {
     const { readingAt } = validator(twoInFive(0));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { check } from '../testing/node-behaviour.ts';
 
@@ -10,7 +10,7 @@ const until = (end, reading) => ({ readingAt: (at) => (at < end ? reading : {}) 
 const NO_PEERS = { applicationHealth: 'degraded' };
 const EXITED = { reading: { active: false, mainPid: null } };
 
-test('no timer undoes a node that loads, finds peers or catches up, and it passes when it is done', () => {
+test('no timer undoes a node that loads, finds peers or catches up, and it passes when it is done', async () => {
   const slow = between(70, 400).chain((end) =>
     fc.constantFrom(
       { startsIn: end },
@@ -19,7 +19,7 @@ test('no timer undoes a node that loads, finds peers or catches up, and it passe
       until(end, { syncStatus: 'syncing', runtimeHealth: 'unhealthy' }),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(slow, between(0, 400), fc.constantFrom(undefined, 'none'), (after, probeFailsAt, others) => {
       expect(outcome(check({ after: { ...after, probeFailsAt }, others }))).toBe('healthy health_passed');
     }),
@@ -36,10 +36,10 @@ describe('a node that a person stops in its check', () => {
   const STOPPED = { ...EXITED.reading, stopped: true, applicationHealth: 'critical', height: null };
   const stoppedBetween = (from, to) => (at) => (at < from ? {} : at < to ? STOPPED : { mainPid: 999 });
 
-  test('is not undone, and passes once it runs again', () => {
+  test('is not undone, and passes once it runs again', async () => {
     const passes = (from, length) =>
       check({ after: { readingAt: stoppedBetween(from, from + length) } }).verdict.kind === 'healthy';
-    fc.assert(fc.property(between(0, 50), between(1, 300), passes), RUNS);
+    await fc.assert(fc.property(between(0, 50), between(1, 300), passes), RUNS);
   });
 
   test('stalls while it stays stopped', () => {
@@ -56,10 +56,10 @@ describe('a node whose host was cut off in its check', () => {
     readingAt: (at) => (at >= from && at < to ? { ...NO_PEERS, height: 1_000 + from } : {}),
   });
 
-  test('is not undone while it looks for its peers again', () => {
+  test('is not undone while it looks for its peers again', async () => {
     const passes = (from, length, search) =>
       check({ after: alone(from, from + length + search), cutOff: [from, from + length] }).verdict.kind === 'healthy';
-    fc.assert(fc.property(between(0, 40), between(30, 400), between(0, 100), passes), RUNS);
+    await fc.assert(fc.property(between(0, 40), between(30, 400), between(0, 100), passes), RUNS);
   });
 
   test('is undone if it stays stuck, and without delay if it crashes', () => {
@@ -99,24 +99,24 @@ describe('when a chain that halted during the check resumes', () => {
 });
 
 describe('on a halted chain, even without an unchanged node to show that', () => {
-  test('a node that was well at the last block is not undone for what the halt does to it later', () => {
+  test('a node that was well at the last block is not undone for what the halt does to it later', async () => {
     const stalls = (others, peersLeaveAt, symptom) => {
       const readingAt = (at) => ({ ready: at < 12, ...(at >= peersLeaveAt && symptom) });
       const scenario = { chainHaltsAt: 10, others, after: { readingAt }, policy: { checksReady: true } };
       return check(scenario, 400).verdict.kind === 'stalled';
     };
     const symptoms = fc.constantFrom(NO_PEERS, { ...NO_PEERS, runtimeHealth: 'unhealthy' });
-    fc.assert(fc.property(fc.constantFrom('none', 'upgraded'), between(15, 200), symptoms, stalls), RUNS);
+    await fc.assert(fc.property(fc.constantFrom('none', 'upgraded'), between(15, 200), symptoms, stalls), RUNS);
   });
 
-  test('a node that starts into the halt, and finds no peer until after its end, passes', () => {
+  test('a node that starts into the halt, and finds no peer until after its end, passes', async () => {
     const passes = (others, syncStatus, end, search) => {
       const alone = (at) => ({ height: 1_000, syncStatus, ...(at < end + search && NO_PEERS) });
       const after = { readingAt: (at) => (at < end + search + 10 ? alone(at) : {}) };
       return check({ chainHaltsAt: 0, chainResumesAt: end, others, after }).verdict.kind === 'healthy';
     };
     const [others, sync] = [fc.constantFrom('none', 'upgraded', undefined), fc.constantFrom('synced', 'syncing')];
-    fc.assert(fc.property(others, sync, between(100, 400), between(0, 100), passes), RUNS);
+    await fc.assert(fc.property(others, sync, between(100, 400), between(0, 100), passes), RUNS);
   });
 
   test("Docker's health check does not fail a node before its height has shown whether the chain has halted", () => {
@@ -125,7 +125,7 @@ describe('on a halted chain, even without an unchanged node to show that', () =>
   });
 });
 
-test('no halt of the chain undoes a good release, whenever it begins and whenever the peers leave', () => {
+test('no halt of the chain undoes a good release, whenever it begins and whenever the peers leave', async () => {
   const halts = fc.record({
     from: between(-100, 70),
     length: between(1, 400),
@@ -146,7 +146,7 @@ test('no halt of the chain undoes a good release, whenever it begins and wheneve
     const scenario = { ...around, chainHaltsAt: from, chainResumesAt: end, after: { readingAt } };
     return outcome(check({ ...scenario, policy: { waitMs, checksReady: true } }));
   };
-  fc.assert(
+  await fc.assert(
     fc.property(halts, (halt) => void expect(outcomeOf(halt)).toMatch(/^healthy/)),
     { ...RUNS, numRuns: 600 },
   );
@@ -197,21 +197,21 @@ test('an exit fails a node whose old version cannot run, unless the undo would s
 
 test.each([{ kind: 'fork' }, { oneWayData: 'own' }])(
   'a node has most of a minute to be started again: %o',
-  (policy) => {
+  async (policy) => {
     const downFor = (from, length) => (at) =>
       at < from ? {} : at < from + length ? { ...EXITED.reading, height: null } : { mainPid: 999 };
     const passes = (from, length) => {
       const { verdict, stalledAt } = check({ after: { readingAt: downFor(from, length) }, policy });
       return verdict.kind === 'healthy' && stalledAt === null;
     };
-    fc.assert(fc.property(between(0, 50), between(1, 55), passes), RUNS);
+    await fc.assert(fc.property(between(0, 50), between(1, 55), passes), RUNS);
     expect(check({ after: { readingAt: downFor(20, 1e9) }, policy }, 100).stalledAt).toBe(81);
   },
 );
 
 test.each([{ kind: 'fork' }, { oneWayData: 'own' }])(
   'a release that has made blocks is not undone, however it crashes then: %o',
-  (policy) => {
+  async (policy) => {
     const crashed = (restarts) => ({ ...EXITED.reading, crashed: true, restarts, height: null });
     const stalls = (from, isLooping) => {
       const readingAt = (at) => (at < from ? {} : crashed(isLooping ? at - from : 0));
@@ -220,7 +220,7 @@ test.each([{ kind: 'fork' }, { oneWayData: 'own' }])(
         evidence: 'worse',
       });
     };
-    fc.assert(fc.property(between(20, 55), fc.boolean(), stalls), RUNS);
+    await fc.assert(fc.property(between(20, 55), fc.boolean(), stalls), RUNS);
   },
 );
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { backoffMs } from './backoff.ts';
 
@@ -14,10 +14,10 @@ it('randomizes the given share of a delay', () => {
   ]);
 });
 
-it('never shrinks from one try to the next, and stays between zero and the cap', () => {
+it('never shrinks from one try to the next, and stays between zero and the cap', async () => {
   const share = fc.double({ min: 0, max: 1, noNaN: true });
   const backoff = fc.record({ firstMs: fc.nat(10_000), capMs: fc.nat(600_000), jitter: share });
-  fc.assert(
+  await fc.assert(
     fc.property(backoff, fc.nat(2000), share, (policy, doublings, random) => {
       const [delay, next] = [backoffMs(policy, doublings, random), backoffMs(policy, doublings + 1, random)];
       return delay >= 0 && delay <= next && next <= policy.capMs + 1e-6;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SIGNING_STATUSES } from '../signing/signing.ts';
 import { APPLICATION_HEALTHS, NODE_STATES, SYNC_STATUSES } from '../state/node-state.ts';
@@ -23,7 +23,7 @@ const conditionsOf = (over) => nodeConditions({ ...well, ...over }, 100_000, ove
 const judged = ({ state = 'healthy', hasProfile = true, ...over }) =>
   evaluateNodeState(state, conditionsOf(over), hasProfile);
 
-test('whatever is not true has a reason, a false condition is never healthy, and silence makes nothing true', () => {
+test('whatever is not true has a reason, a false condition is never healthy, and silence makes nothing true', async () => {
   const observation = fc.record({
     lastHeartbeatAt: fc.constantFrom(null, 0, 95_000),
     process: fc.constantFrom('running', 'changing', 'stopped', 'crashed', 'unreadable', null),
@@ -41,7 +41,7 @@ test('whatever is not true has a reason, a false condition is never healthy, and
       if (seen.lastHeartbeatAt !== 95_000) expect(status).not.toBe('true');
     }
   };
-  fc.assert(fc.property(observation, holds), { seed: 1, numRuns: 500 });
+  await fc.assert(fc.property(observation, holds), { seed: 1, numRuns: 500 });
 });
 
 test.each([

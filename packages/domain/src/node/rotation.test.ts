@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { judgePace, judgeSync } from './rotation.ts';
 
@@ -33,14 +33,14 @@ test('a node without a probe gets no verdict', () => {
   expect(judgeSync({ ...AT_HEAD, height: null, syncStatus: 'unknown' })).toBeNull();
 });
 
-test('no node at the last block of a halted chain is taken out, whatever it reports', () => {
+test('no node at the last block of a halted chain is taken out, whatever it reports', async () => {
   const facts = fc.record({
     applicationHealth: fc.constantFrom('ok', 'degraded', 'unknown'),
     syncStatus: fc.constantFrom('synced', 'syncing', 'stalled', 'unknown'),
     stillForMs: fc.integer({ min: 2_000, max: 200_000 }),
     blockIntervalMs: fc.option(fc.nat(600_000)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(facts, (one) => !judgeSync({ ...AT_HEAD, ...one, chainStillForMs: one.stillForMs }).behind),
     { seed: 1 },
   );

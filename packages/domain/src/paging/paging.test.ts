@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { whyCannotPage } from './paging.ts';
 
@@ -28,12 +28,12 @@ it.each([
   expect(whyCannotPage({ ...well, ...change })).toEqual(why && expect.stringContaining(why));
 });
 
-it('broken channels never suffice, and one working channel for all chains always does', () => {
+it('broken channels never suffice, and one working channel for all chains always does', async () => {
   const someChains = fc.subarray(['a', 'b', 'c']);
   const broken = fc
     .tuple(fc.option(someChains), fc.constantFrom({ isFailing: true }, { lagMs: 121_000 }))
     .map(([chains, fault]) => ({ ...good, chains, ...fault }));
-  fc.assert(
+  await fc.assert(
     fc.property(someChains, fc.array(broken), (chains, channels) => {
       expect(whyCannotPage({ ...well, chains, channels })).not.toBeNull();
       expect(whyCannotPage({ ...well, chains, channels: [...channels, good] })).toBeNull();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countQuorum, type VotingNode } from './count-quorum.ts';
 import { DEFAULT_QUORUM, hasRoom } from './quorum-facts.ts';
@@ -21,9 +21,9 @@ const aVoter = (id: string, over: Partial<VotingNode> = {}): VotingNode => ({
   ...over,
 });
 
-test('a validator may stop exactly if more than two thirds stay online, or if they never could', () => {
+test('a validator may stop exactly if more than two thirds stay online, or if they never could', async () => {
   const validator = fc.record({ power: fc.integer({ min: 1, max: 30 }), copies: fc.nat(3), isOut: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 30 }), fc.array(validator, { maxLength: 8 }), (own, rest) => {
       const set = [{ power: own, copies: 1, isOut: false }, ...rest].map((one, at) => ({ ...one, key: `k${at}` }));
       const sum = (some: typeof rest) => some.reduce((all, { power }) => all + power, 0);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readRegistryEntries } from '../release/import/cosmos-registry.ts';
 import { draftOutlook, withoutGaps } from './draft-gaps.ts';
@@ -52,14 +52,14 @@ describe('an entry in a form that the registry has', () => {
     expect([shared(at('demod-linux-amd64')), shared(at('demod'))]).toEqual(['needs_checksum', 'url_shared']);
   });
 
-  it('never yields a checksum that is not in its URL', () => {
+  it('never yields a checksum that is not in its URL', async () => {
     const piece = fc.constantFrom('?', '&', '#', '%', '%ff', '/', 'checksum=', 'sha256:', 'md5:', SUM, 'a', '.zip');
     const property = fc.property(fc.array(piece, { maxLength: 8 }), (pieces) => {
       const url = at(pieces.join(''));
       const checksum = drafted(url).draft?.files[0]?.checksum ?? null;
       return checksum === null || (checksum === `sha256:${SUM}` && url.includes('checksum=') && url.includes(SUM));
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    await fc.assert(property, { seed: 1, numRuns: 500 });
   });
 });
 

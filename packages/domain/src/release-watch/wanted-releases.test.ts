@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { whyNotComparable } from './fleet-versions.ts';
 import { NOTHING_SEEN, seeAssets } from './seen-assets.ts';
@@ -29,7 +29,7 @@ it('says so when versions have no order, instead of finding nothing', () => {
   ]);
 });
 
-it('marks a release as replaced exactly if a name has had two ids or two digests, whatever came between', () => {
+it('marks a release as replaced exactly if a name has had two ids or two digests, whatever came between', async () => {
   const asset = fc.record({
     name: fc.constantFrom('a', 'b'),
     id: fc.constantFrom(1, 1, 1, 2),
@@ -43,5 +43,5 @@ it('marks a release as replaced exactly if a name has had two ids or two digests
     );
     return all.reduce(seeAssets, NOTHING_SEEN).replaced === differs;
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });

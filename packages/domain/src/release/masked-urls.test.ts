@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { maskUrlSecrets, maskUrlSecretsIn } from './masked-urls.ts';
 
@@ -25,8 +25,8 @@ it.each([
   expect(maskUrlSecrets(text)).toBe(text);
 });
 
-it('hides any password and token, at any depth', () => {
-  fc.assert(
+it('hides any password and token, at any depth', async () => {
+  await fc.assert(
     fc.property(fc.string(), (secret) => {
       const encoded = encodeURIComponent(`x${secret}`);
       const url = `https://ann:${encoded}@host.test/a?token=${encoded}`;

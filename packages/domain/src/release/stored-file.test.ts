@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isAllowedOrigin, parseAllowedOrigin } from './allowed-origin.ts';
 import { parseUploadUrl, uploadName, uploadUrl } from './stored-file.ts';
@@ -6,7 +6,7 @@ import { parseUploadUrl, uploadName, uploadUrl } from './stored-file.ts';
 const HEX = 'ab'.repeat(32);
 const URL = `hoodcloud://uploads/${HEX}/gaiad`;
 
-it('any file name gives a URL that reads back the same, and keeps its ending', () => {
+it('any file name gives a URL that reads back the same, and keeps its ending', async () => {
   const property = fc.property(
     fc.string({ unit: fc.constantFrom(...'aZ0._-+ /\\%?#\né😀'), maxLength: 300, size: 'max' }),
     (start) => {
@@ -15,7 +15,7 @@ it('any file name gives a URL that reads back the same, and keeps its ending', (
       expect(address.name).toMatch(/x\.tar\.gz$/);
     },
   );
-  fc.assert(property, { seed: 7 });
+  await fc.assert(property, { seed: 7 });
 });
 
 it.each([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type ConsensusView, canMissBlocks, consensusViewOf, proposalToAwait } from './block-moment.ts';
 import { nextProposers } from './proposer-rotation.ts';
@@ -17,10 +17,10 @@ function viewOf(powers: readonly bigint[], proposer: string): ConsensusView {
   };
 }
 
-it('waits only for a block of its own, only within the time left, and only if more blocks are free after it', () => {
+it('waits only for a block of its own, only within the time left, and only if more blocks are free after it', async () => {
   const powers = fc.array(fc.bigInt(1n, 30n), { minLength: 2, maxLength: 9 });
   const times = [fc.integer({ min: 500, max: 12_000 }), fc.nat(60_000)] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(powers, fc.constantFrom('0', '1'), ...times, (powers, proposer, blockMs, leftMs) => {
       const view = viewOf(powers, proposer);
       const awaited = proposalToAwait(view, blockMs, leftMs);
@@ -46,7 +46,7 @@ it('knows that the chain waits for a validator with a third of the power', () =>
   expect(canMissBlocks({ ...viewOf([1n, 200n], '0'), address: 'another' })).toBe(false);
 });
 
-it('reads no view from a dump with a part of another form', () => {
+it('reads no view from a dump with a part of another form', async () => {
   const validator = { address: 'AB', voting_power: '10', proposer_priority: '-5' };
   const read = (state: object, entry: object = {}) => {
     const validators = { validators: [{ ...validator, ...entry }], proposer: validator };
@@ -54,7 +54,7 @@ it('reads no view from a dump with a part of another form', () => {
     return consensusViewOf({ round_state: { ...valid, last_commit: { votes: ['Vote{0:AB 6}'] }, ...state } }, 'AB');
   };
   expect(read({})).toMatchObject({ height: 7, hasVoted: true, validators: [{ power: 10n, priority: -5n }] });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 1 }), (odd) => {
       fc.pre(!/\d/.test(JSON.stringify(odd)));
       for (const key of ['height', 'start_time', 'validators', 'last_commit']) expect(read({ [key]: odd })).toBeNull();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { approachAfter } from './closing-in.ts';
 
@@ -18,8 +18,8 @@ function closingAt(blockMs, behindMsAt, clockSkewMs = 0) {
   return seconds;
 }
 
-test('a node that gains on its chain is closing in until about when it reaches the head', () => {
-  fc.assert(
+test('a node that gains on its chain is closing in until about when it reaches the head', async () => {
+  await fc.assert(
     fc.property(between(300, 1_000), between(40, 400), (blockMs, reachedAt) => {
       const seconds = closingAt(blockMs, (time) => Math.max(0, reachedAt * 1000 - time) / 4);
       for (let at = 10; at < reachedAt - 5; at += 5) expect(seconds).toContain(at);
@@ -29,9 +29,9 @@ test('a node that gains on its chain is closing in until about when it reaches t
   );
 });
 
-test('one that keeps its distance, falls behind or is stuck never is, whatever its clock says', () => {
+test('one that keeps its distance, falls behind or is stuck never is, whatever its clock says', async () => {
   const loss = fc.constantFrom(0, 0.2, 1);
-  fc.assert(
+  await fc.assert(
     fc.property(
       between(300, 6_000),
       between(0, 20_000),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { nextProposers } from './proposer-rotation.ts';
 
@@ -15,8 +15,8 @@ it("gives the sequence of CometBFT's TestProposerSelection1", () => {
   expect(nextProposers(validators, expected.split(' ').length).join(' ')).toBe(expected);
 });
 
-it('lets each validator propose by its share of the power, in whatever order and unit the set is listed', () => {
-  fc.assert(
+it('lets each validator propose by its share of the power, in whatever order and unit the set is listed', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.bigInt(1n, 20n), { minLength: 1, maxLength: 8 }), (powers) => {
       const total = Number(powers.reduce((sum, power) => sum + power));
       const proposers = nextProposers(setOf(powers), total);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { bestMoment, type Duty } from './stop-moment.ts';
 
@@ -7,8 +7,8 @@ const duties = fc.array(
   { maxLength: 12 },
 );
 
-it('finds the earliest moment in the range with the most time until a proposal, and then until an attestation', () => {
-  fc.assert(
+it('finds the earliest moment in the range with the most time until a proposal, and then until an attestation', async () => {
+  await fc.assert(
     fc.property(duties, duties, fc.nat(30), fc.nat(40), fc.nat(20), (proposals, attestations, now, wait, restart) => {
       const free = (list: Duty[], moment: number): number => {
         let time = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ROLLOUT_CONTROLS } from '../state/rollout-control.ts';
 import { checkFirstStep, checkWorld } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RolloutFacts } from '../rollout/snapshot/rollout-snapshot.ts';
 import { MIGRATION_TYPES, ROLLOUT_STRATEGIES } from '../state/rollout-strategy-name.ts';
 import { Coverage } from './coverage.ts';
@@ -64,17 +64,17 @@ function failed(error: unknown, order: SimulationOrder, rollout: number, steps: 
  * healthy.
  * @throws with the command that repeats the run when an invariant is violated or a rollout does not finish
  */
-export function simulateFleets(order: SimulationOrder): SimulationFigures {
+export async function simulateFleets(order: SimulationOrder): Promise<SimulationFigures> {
   const coverage = new Coverage();
   const aStep = randomStep(RACK);
   let figures: SimulationFigures = { coverage, rollouts: 0, steps: 0, nodes: 0 };
   while (figures.steps < order.steps) {
     const seed = order.seed + figures.rollouts * 1_000_003;
-    const [fleet] = fc.sample(aFleet(order.mostNodes ?? 3_000), { seed, numRuns: 1 });
+    const [fleet] = await fc.sample(aFleet(order.mostNodes ?? 3_000), { seed, numRuns: 1 });
     if (fleet === undefined) throw new Error('fast-check drew no fleet');
     const { nodes, disturbed, ...rollout } = fleet;
     const world = aPendingWorld(nodes, rollout, coverage);
-    const steps = [START, ...fc.sample(aStep, { seed, numRuns: disturbed })];
+    const steps = [START, ...(await fc.sample(aStep, { seed, numRuns: disturbed }))];
     let taken = 0;
     try {
       for (; taken < steps.length; taken += 1) take(world, steps[taken] ?? START);

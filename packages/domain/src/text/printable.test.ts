@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { oneLine, oneLineIn, printable } from './printable.ts';
 
@@ -7,8 +7,8 @@ const anyText = fc.string({
 });
 const dangerous = (text) => [...text].filter((it) => it < ' ' || '\u007f\u009b\u202e\u2028'.includes(it));
 
-test('no control character is left, except tabs and, between lines, newlines', () => {
-  fc.assert(
+test('no control character is left, except tabs and, between lines, newlines', async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       expect(dangerous(oneLine(text)).filter((it) => it !== '\t')).toEqual([]);
       expect(dangerous(printable(text)).filter((it) => it !== '\t' && it !== '\n')).toEqual([]);

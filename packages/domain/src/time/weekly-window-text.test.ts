@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseWeeklyWindow, WEEKDAYS, weeklyWindowText } from './weekly-window.ts';
 
@@ -26,8 +26,8 @@ test.each([
   expect(parseWeeklyWindow(text)).toBeNull();
 });
 
-test('what is written is read as the same window', () => {
-  fc.assert(
+test('what is written is read as the same window', async () => {
+  await fc.assert(
     fc.property(fc.subarray([...WEEKDAYS], { minLength: 1 }), (days) => {
       const window = { time_zone: 'Asia/Tokyo', weekly: [{ days, from: '09:00', to: '17:30' }] };
       expect(parseWeeklyWindow(weeklyWindowText(window))).toEqual(window);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { openingsAround, WEEKDAYS, type WeeklyWindow, windowState } from './weekly-window.ts';
 
@@ -174,7 +174,7 @@ function openByLooking({ time_zone, weekly }: WeeklyWindow, from: number, to: nu
   return (ms) => spans.some((span) => span.from <= ms && ms < span.to);
 }
 
-test('the state matches brute-force sampling of the local clock, at any time of any year', () => {
+test('the state matches brute-force sampling of the local clock, at any time of any year', async () => {
   const somewhen = fc.integer({ min: 0, max: 365 * 20 }).map((day) => Date.parse('2015-01-01T00:00:00Z') + day * DAY);
   // Half of the runs are near a change of the clock, where mistakes are.
   const changes = fc
@@ -190,7 +190,7 @@ test('the state matches brute-force sampling of the local clock, at any time of 
       '2026-03-22',
     )
     .map((day) => Date.parse(`${day}T00:00:00Z`) - DAY);
-  fc.assert(
+  await fc.assert(
     fc.property(aWindow, fc.oneof(somewhen, changes), (window, from) => {
       const to = from + 3 * DAY;
       const looked = openByLooking(window, from, to);

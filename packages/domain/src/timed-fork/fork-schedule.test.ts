@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type BeaconAnswers, consensusSchedule, executionSchedule, FAR_FUTURE } from './fork-schedule.ts';
 
@@ -96,7 +96,7 @@ describe('a beacon node', () => {
     expect(consensusSchedule({ ...beacon(1), forks: [] })).toHaveProperty('unknown');
   });
 
-  it('names the first fork after its head, in any order of its schedule', () => {
+  it('names the first fork after its head, in any order of its schedule', async () => {
     const epochs = fc.uniqueArray(fc.integer({ min: 1, max: 50 }));
     const property = fc.property(epochs, fc.nat(50), (all, head) => {
       const forks = [...all, NEVER, 0].map((epoch) => fork('0x01000000', epoch));
@@ -104,11 +104,11 @@ describe('a beacon node', () => {
       const next = later.length === 0 ? null : { at: (1606824023 + Math.min(...later) * 384) * 1000 };
       expect(consensusSchedule({ ...beacon(head, { BLOB_SCHEDULE: [] }), forks })).toMatchObject({ next });
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });
 
-it('any JSON in any place gives a reason, or a next fork whose time can be written', () => {
+it('any JSON in any place gives a reason, or a next fork whose time can be written', async () => {
   const junk = fc.oneof(fc.jsonValue(), fc.bigInt({ min: 0n, max: 2n ** 64n }).map(String));
   const places = [...Object.keys(config(0)), ...Object.keys(beacon(0).spec as object), ...Object.keys(beacon(0))];
   const property = fc.property(junk, fc.constantFrom(...places), (value, place) => {
@@ -122,5 +122,5 @@ it('any JSON in any place gives a reason, or a next fork whose time can be writt
       expect(Number.isSafeInteger(at) && at >= 0 && at < FAR_FUTURE).toBe(true);
     }
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seededShuffle } from '../rollout/batching/seeded-random.ts';
 import { draftOf, factsOf, manifestOf, rolloutOf, said, storedOf } from '../testing/calendar-world.ts';
@@ -42,8 +42,8 @@ const world = fc
     }),
   );
 
-it('gives the same calendar in whatever order the facts come', () => {
-  fc.assert(
+it('gives the same calendar in whatever order the facts come', async () => {
+  await fc.assert(
     fc.property(world, fc.string(), (facts, seed) => {
       const [announcements, manifests, rollouts] = [facts.announcements, facts.manifests, facts.rollouts].map((list) =>
         seededShuffle(list, seed),
@@ -54,8 +54,8 @@ it('gives the same calendar in whatever order the facts come', () => {
   );
 });
 
-it('puts each announcement in exactly one upgrade, which never has two components or two plans of the chain', () => {
-  fc.assert(
+it('puts each announcement in exactly one upgrade, which never has two components or two plans of the chain', async () => {
+  await fc.assert(
     fc.property(world, (facts) => {
       const upgrades = mergeClaims(claimsOf(facts));
       const keys = upgrades.flatMap(({ claims }) => claims.flatMap((claim) => claim.announcement?.key ?? []));
@@ -71,8 +71,8 @@ it('puts each announcement in exactly one upgrade, which never has two component
   );
 });
 
-it('changes no state when it is evaluated again, whatever was stored before', () => {
-  fc.assert(
+it('changes no state when it is evaluated again, whatever was stored before', async () => {
+  await fc.assert(
     fc.property(world, world, (earlier, facts) => {
       const first = storedOf(computeCalendar({ ...facts, stored: storedOf(computeCalendar(earlier)) }));
       const second = storedOf(computeCalendar({ ...facts, stored: first }));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { dueReminder, isUnready, type ReminderFacts } from './reminder.ts';
 
@@ -53,13 +53,13 @@ it.each([
   expect(remindersOf(() => ({ ...noBinary, ...change }))).toEqual([]);
 });
 
-it('raises each step once however the estimate jitters, also after a person resolved the last', () => {
+it('raises each step once however the estimate jitters, also after a person resolved the last', async () => {
   const jitter = fc.array(fc.integer({ min: -30 * MINUTE, max: 30 * MINUTE }), { minLength: 7, maxLength: 23 });
   const property = fc.property(jitter, fc.boolean(), (errors, open) => {
     const raised = remindersOf((tick) => ({ ...noBinary, expectedAt: DUE + errors[tick % errors.length] }), open);
     expect(raised.map((line) => line.split(' ')[1])).toEqual(['warning', 'warning', 'critical', 'critical']);
   });
-  fc.assert(property, { seed: 1, numRuns: 50 });
+  await fc.assert(property, { seed: 1, numRuns: 50 });
 });
 
 it('gives staging two minutes, but does not wait for a flapping node in the last hour', () => {
@@ -93,10 +93,10 @@ it('reports what breaks just after a reminder has ended, unless a person has sil
   expect(dueReminder(broken, { ...ended, silencedAt: 2 * MINUTE }, HOUR)).toBeNull();
 });
 
-it('pages before the height, however late the upgrade is first seen', () => {
+it('pages before the height, however late the upgrade is first seen', async () => {
   const property = fc.property(fc.integer({ min: 10_000, max: 6 * HOUR }), (expectedAt) => {
     expect(dueReminder({ ...unstaged, expectedAt }, null, expectedAt / 2)?.severity).toBe('critical');
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
   expect(dueReminder({ ...unstaged, expectedAt: null, mayBeNear: true }, null, HOUR)?.severity).toBe('critical');
 });

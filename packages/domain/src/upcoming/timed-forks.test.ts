@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ForkAnswer, ForkLayer, KnownFork } from '../timed-fork/fork-schedule.ts';
 import type { ForkClient } from '../timed-fork/node-standing.ts';
@@ -151,7 +151,7 @@ describe('whatever nodes answer', () => {
   const replay = (now: number, steps: readonly (readonly ForkAnswer[])[]) =>
     steps.reduce<TimedFork[]>((stored, answers) => forksAt(now, fleet(...answers), stored), []);
 
-  it('a fork is ready only if all of them name it with equal parameters', () => {
+  it('a fork is ready only if all of them name it with equal parameters', async () => {
     const property = fc.property(history, (steps) => {
       for (const { at } of replay(BEFORE, steps).filter(({ state }) => state === 'ready')) {
         const named = steps
@@ -160,10 +160,10 @@ describe('whatever nodes answer', () => {
         expect(named).toEqual(Array(3).fill(named?.[0] ?? 'the fork'));
       }
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('one node can neither hide the fork that two others know, nor make them look unready', () => {
+  it('one node can neither hide the fork that two others know, nor make them look unready', async () => {
     const property = fc.property(history, answer, fc.boolean(), (steps, last, isPast) => {
       const [now, honest] = isPast ? [AFTER, CROSSED] : [BEFORE, KNOWS];
       const stored = replay(BEFORE, [...steps.map(([one]) => [one, KNOWS, KNOWS])]);
@@ -171,13 +171,13 @@ describe('whatever nodes answer', () => {
       expect(found).toMatchObject({ cancelCause: null, onlyNode: null });
       expect(found?.unready.filter(({ nodeId }) => nodeId !== 'n0')).toEqual([]);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('the order of the nodes does not matter', () => {
+  it('the order of the nodes does not matter', async () => {
     const property = fc.property(fc.array(answer, { maxLength: 5 }), fc.constantFrom(BEFORE, AFTER), (answers, now) => {
       expect(forksAt(now, fleet(...answers).toReversed())).toEqual(forksAt(now, fleet(...answers)));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });

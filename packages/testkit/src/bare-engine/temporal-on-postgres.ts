@@ -10,7 +10,7 @@ import { ensureBinary } from '../chains/go-binaries.ts';
 import { startTestPostgres } from '../postgres.ts';
 
 /** The version in deploy/compose.yaml. The `temporal` CLI's own server runs only on SQLite. */
-const RELEASE = 'v1.32.1';
+const RELEASE = 'v1.32.4';
 const SERVER = {
   name: 'Temporal',
   module: 'go.temporal.io/server/cmd/server',

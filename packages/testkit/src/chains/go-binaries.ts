@@ -118,7 +118,7 @@ async function build(
 ): Promise<void> {
   if (!(await goAvailable())) {
     throw new BuildError(
-      `${name} ${release} is built with Go, and there is no go on the PATH: install Go 1.24 or newer.`,
+      `${name} ${release} is built with Go, and there is no go on the PATH: install Go 1.27 or newer.`,
     );
   }
   await mkdir(cacheDir, { recursive: true });

@@ -1,3 +1,3 @@
 module hoodcloud.example/quick-daemon
 
-go 1.24
+go 1.27

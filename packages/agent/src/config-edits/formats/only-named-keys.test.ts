@@ -1,6 +1,6 @@
 import { parseEnv } from 'node:util';
 import { CONFIG_FORMATS, type ConfigFormat, type KeyPath } from '@hoodcloud/domain/config/config-key';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
 import { expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -79,7 +79,7 @@ function files({ values }: Dialect) {
 it.each(CONFIG_FORMATS)('changes only the lines of the named keys in %s', async (format) => {
   const dialect = DIALECTS[format];
   const note = `${dialect.comment} note, k0 = 1`;
-  const property = fc.asyncProperty(files(dialect), async ({ sections, lineBreak, bom, endsWithBreak }) => {
+  const property = fc.property(files(dialect), async ({ sections, lineBreak, bom, endsWithBreak }) => {
     const write = (isWritten: (change: unknown) => boolean) => {
       const lines = sections.flatMap((keys, section) => {
         const body = keys.flatMap(({ before, change, spaces, commented }, index) => {
@@ -136,7 +136,7 @@ it.each<[ConfigFormat, string, (data: unknown) => string]>([
   ['yaml', 'block', (data) => stringify(data, { indentSeq: false, aliasDuplicateObjects: false })],
   ['yaml', 'flow', (data) => stringify(data, { collectionStyle: 'flow', lineWidth: 30, aliasDuplicateObjects: false })],
 ])('sets or removes any key of %s in %s style', async (format, _, write) => {
-  const property = fc.asyncProperty(tree, fc.nat(), tree, async (data, choice, { a: given }) => {
+  const property = fc.property(tree, fc.nat(), tree, async (data, choice, { a: given }) => {
     const paths = pathsOf(data);
     const path = paths[choice % paths.length] ?? [];
     const last = path.at(-1) ?? '';

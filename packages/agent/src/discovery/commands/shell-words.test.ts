@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { commandsOfScript } from './shell-script.ts';
 import { environmentFileOf, execStartOf } from './unit-command.ts';
@@ -14,7 +14,7 @@ it('words are split and expanded as the shell does it', async () => {
   const braced = ['${B}', '"${A}"', '${EMPTY:-x}', '${B:-x}', '${B:+y}'];
   const part = fc.constantFrom(...braced, 'a', '--b=', "'c $A;'", '"d $B/ #"', '$A/', '\\ ', '"\\"\\$"', 'e#', '\\\n.');
   const word = fc.array(part, { minLength: 1, maxLength: 3 }).map((parts) => parts.join(''));
-  const lines = fc
+  const lines = await fc
     .sample(fc.array(word, { minLength: 1, maxLength: 4 }), SEED)
     .map((words) => `show ${words.join(' ')}`);
   const script = lines.join('\n');
@@ -28,7 +28,7 @@ it('any text can be read as a script', async () => {
   const piece = fc.constantFrom(...'"\'`$(){}\\\n;&|<>#= ', '<<E', 'a', 'a=(', 'if ', 'fi', '. ', 'export ', 'cd ');
   const text = fc.array(piece, { maxLength: 60 }).map((pieces) => pieces.join(''));
   const hasNoEmptyWord = async (script: string) => !(await argumentsOf(script)).flat().includes('');
-  await fc.assert(fc.asyncProperty(text, hasNoEmptyWord), SEED);
+  await fc.assert(fc.property(text, hasNoEmptyWord), SEED);
   expect(await hasNoEmptyWord(`echo "${'$(a) '.repeat(200)}`)).toBe(true);
 });
 

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { goModuleVersion } from './read-files.ts';
 import { listeningSockets } from './read-processes.ts';
@@ -16,7 +16,7 @@ it('a top-level string is found wherever it stands, however the file is cut into
     member.filter(([key]) => key !== 'id'),
     { maxLength: 4 },
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     members,
     fc.string({ unit: 'grapheme' }),
     members,

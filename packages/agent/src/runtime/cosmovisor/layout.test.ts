@@ -1,7 +1,7 @@
 import { mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { findLayout, planDirectoryName } from './layout.ts';
 
@@ -15,12 +15,12 @@ test.each([
   expect(planDirectoryName(name, keepCase)).toBe(directory);
 });
 
-test("a plan's directory is one path segment from which the name can be read again", () => {
+test("a plan's directory is one path segment from which the name can be read again", async () => {
   const property = fc.property(fc.string({ unit: 'grapheme', maxLength: 8 }), (name) => {
     const directory = planDirectoryName(name, true);
     return directory === null || (!/[/\0]/.test(directory) && decodeURIComponent(directory) === name);
   });
-  fc.assert(property, { seed: 18 });
+  await fc.assert(property, { seed: 18 });
 });
 
 test('the layout is recognised behind a link', async () => {

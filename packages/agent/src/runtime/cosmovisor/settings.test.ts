@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { settingsOf, splitConfigOption, variablesInForce } from './settings.ts';
 
@@ -15,10 +15,10 @@ test('variables override the keys of a config file, and add none', () => {
   expect(settingsOf(variables)).toMatchObject({ delayMs: 30_300, keepsCase: true, copiesData: true });
 });
 
-test('the delay is the sum of the poll interval and the grace period', () => {
+test('the delay is the sum of the poll interval and the grace period', async () => {
   const property = fc.property(fc.nat(99), fc.nat(99), fc.nat(999), (m, s, ms) => {
     const { delayMs } = settingsOf({ DAEMON_SHUTDOWN_GRACE: `${m}m${s}s`, DAEMON_POLL_INTERVAL: `${ms}ms` });
     expect(delayMs).toBe(m * 60_000 + s * 1000 + ms);
   });
-  fc.assert(property, { seed: 22 });
+  await fc.assert(property, { seed: 22 });
 });

@@ -18,7 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { byRun } from '@hoodcloud/testkit/full-run';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checksumOf, FileHashes } from '../../host/file-hash.ts';
 import { testArtifact } from '../../testing/runtime/test-artifacts.ts';
@@ -333,7 +333,7 @@ it('brings back content, mode, owner and time of every file, wherever the change
     () => files.discardArtifact({ name: 'node', url: '', checksum: '', member: null }),
   ];
   await fc.assert(
-    fc.asyncProperty(fc.nat(4), fc.array(fc.nat(3), { maxLength: 4 }), async (stopAfter, repeated) => {
+    fc.property(fc.nat(4), fc.array(fc.nat(3), { maxLength: 4 }), async (stopAfter, repeated) => {
       const changes = [
         async () => void (await acquire()),
         async () => files.installArtifact(await acquire(), backupDir),

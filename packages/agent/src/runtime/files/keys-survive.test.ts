@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { tarArchive } from '@hoodcloud/testkit/docker-lab/tar-archive';
 import { byRun } from '@hoodcloud/testkit/full-run';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { program, ReleaseHost, type Upgraded } from '../../testing/runtime/release-host.ts';
 import type { WantedArtifact } from '../contract/runtime-adapter.ts';
@@ -35,10 +35,7 @@ const history = fc.record({
 });
 type Upgrade = typeof upgrade extends fc.Arbitrary<infer Value> ? Value : never;
 type Kind =
-  | 'directory in place'
-  | 'directory behind a symlink'
-  | 'listed files behind a symlink'
-  | 'binary behind a symlink';
+  'directory in place' | 'directory behind a symlink' | 'listed files behind a symlink' | 'binary behind a symlink';
 
 /** Every change fails from some point on, which leaves the disk as a killed agent does. @returns whether that happened */
 async function interrupted(root: string, after: number | null, work: () => Promise<void>): Promise<boolean> {
@@ -155,7 +152,7 @@ it.each<Kind>([
   'listed files behind a symlink',
   'binary behind a symlink',
 ])('keys never change and signing state never goes backwards: %s', { timeout: 900_000 }, async (kind) => {
-  const property = fc.asyncProperty(history, async ({ own, writesInPlace, upgrades }) => {
+  const property = fc.property(history, async ({ own, writesInPlace, upgrades }) => {
     const installed = { 'opt/v1/bin/node': await program('v1'), 'opt/node': { link: 'v1' } };
     const host = await ReleaseHost.make('opt/node/bin/node', installed, () => ({ keepFiles: KEEP_FILES }));
     try {

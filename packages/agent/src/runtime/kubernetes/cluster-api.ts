@@ -1,4 +1,3 @@
-import { Agent } from 'node:https';
 import {
   ApiException,
   AppsV1Api,
@@ -44,12 +43,12 @@ export class ClusterApi {
 
   constructor(config: KubeConfig, namespace: string) {
     this.namespace = namespace;
-    let pool: Agent | undefined;
+    let pool: ReturnType<RequestContext['getDispatcher']>;
     // The library sets no timeout, and would make a TLS handshake for each request.
     const applySecurityAuthentication = async (request: RequestContext): Promise<void> => {
       await config.applySecurityAuthentication(request);
-      pool ??= new Agent({ ...(request.getAgent() as Agent).options, keepAlive: true });
-      request.setAgent(pool);
+      pool ??= request.getDispatcher();
+      if (pool !== undefined) request.setDispatcher(pool);
       request.setSignal(AbortSignal.timeout(REQUEST_MS));
     };
     const configuration = createConfiguration({
@@ -129,13 +128,18 @@ async function explained<T>(what: string, request: Promise<T>): Promise<T> {
     return await request;
   } catch (cause) {
     const answer = cause instanceof ApiException ? cause : null;
-    const said = answer === null ? describeError(cause).message : messageOf(answer.body);
+    const said = answer === null ? describeError(beneathFetch(cause)).message : messageOf(answer.body);
     const isShed = answer?.code === 429 && !/disruption budget/i.test(said);
     if (answer !== null && answer.code < 500 && !isShed)
       throw new Refusal(answer.code, `Kubernetes refused to ${what}: ${said}`);
-    const why = cause instanceof Error && cause.name === 'AbortError' ? 'no answer in time' : said;
+    const why = cause instanceof Error && cause.name === 'TimeoutError' ? 'no answer in time' : said;
     throw new RuntimeOutage('engine_unreachable', `the Kubernetes API server could not ${what}: ${why}`, { cause });
   }
+}
+
+/** `fetch` says only "fetch failed"; the reason is its cause. */
+function beneathFetch(error: unknown): unknown {
+  return error instanceof TypeError ? (error.cause ?? error) : error;
 }
 
 interface Status {

@@ -53,7 +53,7 @@ async function isMarked(pid: number, mark: string, chunk: Buffer): Promise<boole
   try {
     fd = openSync(`/proc/${pid}/environ`, 'r');
     let environment = '';
-    for (let bytes = CHUNK_BYTES; bytes === CHUNK_BYTES; ) {
+    for (let bytes = CHUNK_BYTES; bytes === CHUNK_BYTES;) {
       bytes = (await read(fd, chunk, 0, CHUNK_BYTES, environment.length)).bytesRead;
       environment += chunk.toString('latin1', 0, bytes);
     }

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ancestorsOf } from '../../host/resolve-links.ts';
 import { switchTree } from './switch-tree.ts';
@@ -59,7 +59,7 @@ function prepare(old: string[], next: string[], own: string[]) {
 }
 
 it("ends with exactly the new files and the operator's, wherever it is interrupted", async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     paths,
     paths,
     ownPaths,

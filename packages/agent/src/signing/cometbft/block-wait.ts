@@ -29,7 +29,7 @@ async function awaitBlock(node: SdkNode, { signal, leftMs, report }: MomentWaiti
   if (!status.hasPower || status.catchingUp) return;
   let view = await readView(node, status, signal);
   if (view !== null && !canMissBlocks(view)) return;
-  for (let proposal: number | null = null; ; ) {
+  for (let proposal: number | null = null; ;) {
     const [before, hadVoted] = [status, view?.hasVoted];
     const standstillAt = (view?.startsAt ?? Date.now()) + STANDSTILL_MS;
     while (status.latest <= before.latest) {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { create } from '@bufbuild/protobuf';
 import { ProbeSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { JsonServer } from '@hoodcloud/testkit/json-server';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { ComponentProbes } from '../../probes/component-probes.ts';
 import { addressOf, ValidatorRpcServer } from '../../testing/validator-rpc-server.ts';
@@ -73,7 +73,7 @@ it("reports by how much its newest block has aged, whatever the error of the hos
 it('reports what the chain recorded, however the blocks fall between readings', async () => {
   const blocks = fc.string({ unit: fc.constantFrom(...'SPNM-'), maxLength: 14, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(fc.array(blocks, { maxLength: 4 }), async (steps) => {
+    fc.property(fc.array(blocks, { maxLength: 4 }), async (steps) => {
       node.marks = 'SS';
       const read = follow();
       for (const step of steps) expect((await read(`${step}S`)).turns).toBe(node.marks.slice(0, -2));

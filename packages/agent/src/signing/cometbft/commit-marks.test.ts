@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { addressOf } from '../../testing/validator-rpc-server.ts';
 import { withoutOtherVotes } from './commit-marks.ts';
@@ -15,7 +15,7 @@ it.each([0, 2])("drops other validators' votes from JSON that is indented by %i"
   expect(JSON.parse(abridge(text))).toEqual([null, voteOf(OWN), null]);
 });
 
-it("keeps the validator's own vote and the number of votes, wherever a chunk ends", () => {
+it("keeps the validator's own vote and the number of votes, wherever a chunk ends", async () => {
   const signature = fc.option(fc.oneof(fc.string(), fc.constant(JSON.stringify(voteOf(OTHER)))));
   const fields = fc.tuple(fc.constantFrom(OWN, OTHER, ''), fc.integer({ min: 1, max: 3 }), signature);
   const property = fc.property(fc.array(fields), fc.nat(2), fc.nat(), (all, indent, at) => {
@@ -25,5 +25,5 @@ it("keeps the validator's own vote and the number of votes, wherever a chunk end
     const read: unknown[] = JSON.parse(abridge(text.slice(0, cut)) + abridge(text.slice(cut)));
     expect(read.map((vote, index) => (all[index]?.[0] === OTHER ? (vote ?? votes[index]) : vote))).toEqual(votes);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });

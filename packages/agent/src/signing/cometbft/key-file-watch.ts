@@ -1,5 +1,3 @@
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
-
 import { SdkNode } from '../../governance/sdk-node.ts';
 import { ageMs, commandLineOf } from '../../host/process-table.ts';
 import { oneAtATime } from '../../host/timers.ts';
@@ -78,7 +76,9 @@ export class KeyFileWatch {
   async #keyOf(file: KeyFile, startedAtMs: number): Promise<KeyFile | null> {
     const endpoint = this.#component.probes.endpoint('rpc');
     if (file.changedAtMs < startedAtMs - CLOCK_ERROR_MS || endpoint === null) return file;
-    const status = await new SdkNode(endpoint).call('status', {}, timeoutSignal(ANSWER_MS)).then(statusOf, String);
+    const status = await new SdkNode(endpoint)
+      .call('status', {}, AbortSignal.timeout(ANSWER_MS))
+      .then(statusOf, String);
     return typeof status === 'string' ? null : { ...file, address: status.address };
   }
 }

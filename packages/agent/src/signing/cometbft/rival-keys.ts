@@ -1,5 +1,4 @@
 import { readdir, readlink } from 'node:fs/promises';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { asRecord, asText } from '@hoodcloud/domain/release/import/announcement';
 import { NodeFailure, SdkNode } from '../../governance/sdk-node.ts';
 import { commandLineOf, threadedProcesses } from '../../host/process-table.ts';
@@ -125,7 +124,7 @@ export async function validatorAddresses(node: SdkNode): Promise<string[]> {
   const addresses: string[] = [];
   for (let page = 1; page <= MAX_PAGES; page++) {
     const query = { page: `${page}`, per_page: `${PAGE}` };
-    const result = await node.call('validators', query, timeoutSignal(ANSWER_MS));
+    const result = await node.call('validators', query, AbortSignal.timeout(ANSWER_MS));
     if (typeof result === 'string') throw new NodeFailure(result);
     const listed = Array.isArray(result.validators) ? result.validators : [];
     addresses.push(...listed.flatMap((entry) => asText(asRecord(entry)?.address) ?? []));

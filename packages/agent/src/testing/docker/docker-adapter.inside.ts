@@ -267,7 +267,7 @@ describe('a container', () => {
       const run = (await docker.getContainer(node.name).inspect()).State;
       setTimeout(() => process.kill(run.Pid, 'SIGKILL'), 20); // during the requests that follow
       const seen = new Set<string>();
-      for (let ended = false; !ended; ) {
+      for (let ended = false; !ended;) {
         await adapter.hold();
         seen.add((await shown())[node.name]?.policy ?? '');
         await adapter.release();

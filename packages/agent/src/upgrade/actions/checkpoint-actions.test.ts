@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, writeF
 import { join } from 'node:path';
 import { ArtifactKind, DataRestore, HookPoint, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { byRun } from '@hoodcloud/testkit/full-run';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Checkpoints } from '../../checkpoint/checkpoints.ts';
@@ -296,7 +296,7 @@ it.for(SEEDS)(
   { timeout: 600_000 },
   async (seed, { signal }) => {
     const keys = fc.uniqueArray(signing, { minLength: 1, maxLength: 4 });
-    const property = fc.asyncProperty(database, database, keys, fault, async (before, after, keyPaths, point) => {
+    const property = fc.property(database, database, keys, fault, async (before, after, keyPaths, point) => {
       signal.throwIfAborted(); // after a timeout, further cases would add their clean-up to other tests
       const { agent, host, old, back } = await migratingNode();
       const { dataDir } = agent;

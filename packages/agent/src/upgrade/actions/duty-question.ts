@@ -55,7 +55,7 @@ async function askUntilFree(hook: VendorHook, params: ActionParams): Promise<voi
   const { beacon, askAgain } = hook;
   const { longestWaitMs = 0, thenProceed = false } = askAgain ?? {};
   const began = performance.now();
-  for (let isLast = false; ; ) {
+  for (let isLast = false; ;) {
     const busy = beacon ? await askBeacon(hook, beacon, params) : await askCommand(hook, params);
     if (busy === null) return;
     const leftMs: number = isLast ? 0 : longestWaitMs - (performance.now() - began);

@@ -1,4 +1,3 @@
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { AgentError } from '../../errors/agent-error.ts';
 import { startNewRelease } from '../../lifecycle/start-again.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
@@ -74,7 +73,9 @@ export const stopNode: UpgradeAction = {
     // One that is running or starting never got the request to stop.
     // A runtime that has just returned needs a moment to see that the process has ended.
     if (state === 'stopping')
-      await runtime.waitUntilGone(timeoutSignal(Math.min(budgets.stopMs, SETTLE_MS))).catch(() => waitOutStop(params));
+      await runtime
+        .waitUntilGone(AbortSignal.timeout(Math.min(budgets.stopMs, SETTLE_MS)))
+        .catch(() => waitOutStop(params));
     else if (state !== 'running' && state !== 'starting') await runtime.waitUntilGone(new AbortController().signal);
     await runtime.reloadDaemon(AbortSignal.timeout(budgets.reloadMs)); // after the files are back, before the start
     await startPrevious(params);

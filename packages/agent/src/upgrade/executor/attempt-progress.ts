@@ -35,13 +35,7 @@ export interface AttemptProgress {
  * disk means that the agent died during the step.
  */
 export type StepState =
-  | 'intended'
-  | 'executed'
-  | 'already_done'
-  | 'failed'
-  | 'undo_intended'
-  | 'compensated'
-  | 'compensate_failed';
+  'intended' | 'executed' | 'already_done' | 'failed' | 'undo_intended' | 'compensated' | 'compensate_failed';
 
 export interface StepEntry {
   readonly name: UpgradeStepName;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   type Activation,
@@ -126,7 +126,7 @@ describe('for any fork', () => {
     duringPause: fc.boolean(),
   });
 
-  test('a node that has blocks to apply is never swapped, whatever else happens to it', () => {
+  test('a node that has blocks to apply is never swapped, whatever else happens to it', async () => {
     const trouble = fc.record({
       blocksShort: fc.integer({ min: 2, max: 40 }),
       exit: fc.option(exits),
@@ -143,10 +143,10 @@ describe('for any fork', () => {
       };
       expect(verdictOf({ ...halt, ...fork }, seen, nowMs).kind).not.toBe('swap');
     });
-    fc.assert(property, SEEDED);
+    await fc.assert(property, SEEDED);
   });
 
-  test('nothing in the log swaps a node that is more than three blocks short', () => {
+  test('nothing in the log swaps a node that is more than three blocks short', async () => {
     const quote = fc.record({ short: fc.integer({ min: 4, max: 90 }), named: fc.integer({ min: -1, max: 90 }) });
     const property = fc.property(forks, quote, fc.option(exits), (fork, { short, named }, exit) => {
       for (const at of [fork.height, fork.height - named, fork.height - short + 1]) {
@@ -154,16 +154,16 @@ describe('for any fork', () => {
         expect(verdictOf({ ...halt, ...fork }, seen).kind).not.toBe('swap');
       }
     });
-    fc.assert(property, SEEDED);
+    await fc.assert(property, SEEDED);
   });
 
-  test('a node that logged its halt is swapped, whether it stops before or at the height, hangs or exits', () => {
+  test('a node that logged its halt is swapped, whether it stops before or at the height, hangs or exits', async () => {
     const stops = fc.record({ short: fc.constantFrom(0, 1), exit: fc.option(exits), early: fc.nat(1) });
     const property = fc.property(forks, stops, (fork, { short, exit, early }) => {
       const height = fork.height - short;
       const order = { ...halt, ...fork, height: fork.height - early };
       expect(verdictOf(order, { height, exit, ...logged(fork.height, fork.planName ?? '') }).kind).toBe('swap');
     });
-    fc.assert(property, SEEDED);
+    await fc.assert(property, SEEDED);
   });
 });

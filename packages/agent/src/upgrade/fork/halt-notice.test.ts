@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parsePlan, readPlanFile } from '../../runtime/service/plan-file.ts';
 import { FakeHost } from '../../testing/fake/fake-host.ts';
@@ -40,12 +40,12 @@ describe('the halt message', () => {
     expect(findHaltMessage(['halt per configuration height 9 time 0', quote])?.height).toBe(9);
   });
 
-  test('gives back any name and height', () => {
+  test('gives back any name and height', async () => {
     const property = fc.property(fc.stringMatching(/^[\w .+/-]{1,60}$/), fc.integer({ min: 1 }), (planName, height) => {
       const found = findHaltMessage([`ERR UPGRADE "${planName}" NEEDED at height: ${height}: info`]);
       expect(found).toMatchObject({ planName, height });
     });
-    fc.assert(property, { seed: 18 });
+    await fc.assert(property, { seed: 18 });
   });
 });
 
@@ -63,12 +63,12 @@ describe('the plan file', () => {
     expect(await readPlanFile(home)).toBeNull();
   });
 
-  test('never gives a height that is no whole number, whatever it holds', () => {
+  test('never gives a height that is no whole number, whatever it holds', async () => {
     const texts = fc.oneof(
       fc.json(),
       fc.jsonValue().map((height) => JSON.stringify({ name: 'v2', height })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => Number.isSafeInteger(parsePlan(text)?.height ?? 0)),
       { seed: 18 },
     );

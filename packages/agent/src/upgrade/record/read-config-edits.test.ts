@@ -3,7 +3,7 @@ import { configEditsSchema, wireConfigEdit } from '@hoodcloud/contracts/files/co
 import { parseYamlFile } from '@hoodcloud/contracts/files/yaml-file';
 import { Operation, type UpgradePayload, UpgradePayloadSchema } from '@hoodcloud/contracts/wire/agent-v1';
 import { requiredCapabilities } from '@hoodcloud/contracts/wire/required-capabilities';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { revertedContent } from '../../config-edits/change-journal.ts';
 import { ConfigDocument } from '../../config-edits/formats/config-document.ts';
@@ -59,14 +59,10 @@ it.each([
 it('writes every spelling of a number as it is typed where it replaces text', async () => {
   const spelling = fc.stringMatching(/^([+-]?\d{1,4}(\.\d{0,3})?(e-?\d)?|0x[0-9a-fA-F]{1,12}|0o[0-7]{1,4})$/);
   const files = { 'a.env': 'a=z', 'a.ini': 'a=z', 'a.toml': 'a = "z"', 'a.yaml': 'a: z', 'a.json': '{"a": "z"}' };
-  const property = fc.asyncProperty(
-    spelling,
-    fc.constantFrom(...Object.entries(files)),
-    async (value, [file, before]) => {
-      const after = await edited(file, before, `a: ${value}`);
-      expect(after.replaceAll('"', '')).toBe(before.replace('z', value).replaceAll('"', ''));
-    },
-  );
+  const property = fc.property(spelling, fc.constantFrom(...Object.entries(files)), async (value, [file, before]) => {
+    const after = await edited(file, before, `a: ${value}`);
+    expect(after.replaceAll('"', '')).toBe(before.replace('z', value).replaceAll('"', ''));
+  });
   await fc.assert(property, { seed: 3, numRuns: 200 });
 });
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Duplex, PassThrough } from 'node:stream';
 import { connect } from 'node:tls';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { openingOf } from './first-bytes.ts';
 
@@ -34,7 +34,7 @@ it('recognizes HTTP/2 without TLS', () => {
 it('routes any complete record, however damaged', async () => {
   const hello = await clientHello(['h2']);
   const damage = fc.array(fc.tuple(fc.integer({ min: 5, max: hello.length - 1 }), fc.nat(255)), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(damage, (changes) => {
       const bytes = Buffer.from(hello);
       for (const [at, value] of changes) bytes[at] = value;

@@ -12,7 +12,7 @@ import {
   storePreflightAnswers,
   takeDuePreflights,
 } from '../../commands/preflight-store.ts';
-import { batched, groupBy } from '../../db/batched.ts';
+import { batched } from '../../db/batched.ts';
 import type { CommandDeliveryOptions } from './command-delivery.ts';
 import { type DueQuery, QueryRelay } from './query-relay.ts';
 
@@ -41,7 +41,7 @@ async function* takePreflights(
   { db, openPayload }: PreflightRelayOptions,
   nodeIds: readonly string[],
 ): AsyncGenerator<DueQuery<Preflight>> {
-  const due = groupBy(await takeDuePreflights(db, nodeIds), ({ commandId }) => commandId);
+  const due = Map.groupBy(await takeDuePreflights(db, nodeIds), ({ commandId }) => commandId);
   for await (const { id, payload, withDiffs, expiresInMs } of readPreflightCommands(db, [...due.keys()])) {
     const upgrade = decodeUpgradePayload(openPayload(payload));
     const question = { upgrade, withDiffs, expiresInMs: Math.max(0, Math.ceil(expiresInMs)) };

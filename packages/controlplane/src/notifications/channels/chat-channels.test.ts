@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { HookReceiver } from '../../testing/notifications/hook-receiver.ts';
 import { pausedEvent } from '../../testing/notifications/paused-event.ts';
@@ -56,7 +56,7 @@ describe('Discord', () => {
 
   it('gets at most 2,000 characters, and no markup but the bold subject', async () => {
     const send = await discord();
-    const property = fc.asyncProperty(HOSTILE, async (text) => {
+    const property = fc.property(HOSTILE, async (text) => {
       const { content } = (await send(saying(text))).post;
       expect(content.length).toBeLessThanOrEqual(2000);
       expect(content).not.toMatch(/\p{Surrogate}/u);
@@ -77,7 +77,7 @@ describe('Telegram', () => {
 
   it('gets at most 4,096 characters, all of them preformatted after the subject', async () => {
     const send = await telegram();
-    const property = fc.asyncProperty(HOSTILE, async (summary) => {
+    const property = fc.property(HOSTILE, async (summary) => {
       const { text, entities } = (await send(saying(summary))).post;
       const [subject, body] = entities.map(({ offset, length }) => text.slice(offset, offset + length));
       expect(text.length).toBeLessThanOrEqual(4096);
@@ -91,7 +91,7 @@ describe('Telegram', () => {
 
 it('gives PagerDuty a summary of one line and at most 1,024 characters', async () => {
   const send = await pagerDuty();
-  const property = fc.asyncProperty(HOSTILE, async (text) => {
+  const property = fc.property(HOSTILE, async (text) => {
     const { summary } = (await send({ kind: 'incident_opened', node_name: 'val-1', ...saying(text) })).post.payload;
     expect(summary.length).toBeLessThanOrEqual(1024);
     expect(summary).toMatch(/^testchain: val-1: [^\n\p{Surrogate}]+$/u);

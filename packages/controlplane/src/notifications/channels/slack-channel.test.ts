@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HookReceiver } from '../../testing/notifications/hook-receiver.ts';
 import { pausedEvent } from '../../testing/notifications/paused-event.ts';
@@ -48,7 +48,7 @@ it('sends the same summary whole to Slack', async () => {
 
 it('never cuts inside a character or an escape', () => {
   const name = fc.string({ unit: fc.constantFrom('a', '&', '<', '🚀'), minLength: 160, maxLength: 200 });
-  const property = fc.asyncProperty(name, async (nodeName) => {
+  const property = fc.property(name, async (nodeName) => {
     const text = await summary(SLACK, nodeName);
     expect(text.length).toBeLessThanOrEqual(3000);
     expect(text).not.toMatch(/\p{Surrogate}|&(?!amp;|lt;)/u);

@@ -1,4 +1,4 @@
-import { batched, groupBy } from '../../db/batched.ts';
+import { batched } from '../../db/batched.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 
 /** Attempts of one rollout, each on a different node. */
@@ -64,5 +64,5 @@ export function sharedStep<Answer>(
 
 /** Groups items by a key, in the order of their first appearance. */
 export function groupsOf<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): [Item, ...Item[]][] {
-  return [...groupBy(items, keyOf).values()];
+  return [...Map.groupBy(items, keyOf).values()] as [Item, ...Item[]][]; // no group is empty
 }

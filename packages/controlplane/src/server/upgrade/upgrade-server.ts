@@ -107,9 +107,9 @@ export async function versionToInstall(tarball: string): Promise<string> {
 
 async function readPackage(file: string): Promise<{ version: string; os: string[]; cpu: string[] }> {
   const texts = new Map<string, string>();
-  const onReadEntry = (entry: tar.ReadEntry): void =>
-    void entry.on('data', (chunk) => texts.set(entry.path, (texts.get(entry.path) ?? '') + chunk));
-  await tar.list({ file, strict: true, onReadEntry }, [PACKAGE_FILE, PLATFORM_FILE]);
+  const onEntry = async (entry: tar.ReadEntry): Promise<void> => void texts.set(entry.path, await entry.text());
+  const filter = (path: string): boolean => path === PACKAGE_FILE || path === PLATFORM_FILE;
+  await tar.list({ file, strict: true, filter, onEntry });
   const json = (path: string): unknown => JSON.parse(texts.get(path) ?? 'null');
   return {
     ...z.object({ name: z.literal(PACKAGE), version: z.string() }).parse(json(PACKAGE_FILE)),

@@ -138,7 +138,7 @@ export class ArmedChain {
   async settle(): Promise<void> {
     const { targets } = this.#sources;
     const db = this.#db;
-    for (let before = '', quiet = 0; quiet < 2; ) {
+    for (let before = '', quiet = 0; quiet < 2;) {
       await automaticUpgrades({ db, log: LOG }, this.#sources).run(new Date());
       for (const { id } of await this.#rollouts()) {
         const answer = await updateRolloutProgress(db, targets, id, []);

@@ -1,5 +1,11 @@
 import { once } from 'node:events';
-import { connect, createSecureServer, type Http2Session, type IncomingHttpHeaders } from 'node:http2';
+import {
+  connect,
+  createSecureServer,
+  type Http2Session,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
 
@@ -23,7 +29,7 @@ export async function startGrpcTlsProxy(target: string, tls: TlsOptions): Promis
   const sessions: Http2Session[] = [upstream];
   const server = createSecureServer({ ...tls, requestCert: true, rejectUnauthorized: true });
   server.on('session', (session) => sessions.push(session));
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     calls.push({ headers, client: (stream.session?.socket as TLSSocket | undefined)?.getPeerCertificate().subject.CN });
     const request = upstream.request({ ...headers, ':scheme': 'http' });
     let trailers = {};

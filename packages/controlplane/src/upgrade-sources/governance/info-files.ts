@@ -3,7 +3,6 @@ import { ReleaseError } from '@hoodcloud/contracts/releases/release-error';
 import { fetchSmall } from '@hoodcloud/contracts/releases/release-http';
 import { INFO_PLACE } from '@hoodcloud/domain/governance/governance-announcements';
 import type { ChainPlan } from '@hoodcloud/domain/governance/governance-state';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import { importDefect } from '@hoodcloud/domain/release/import/import-defects';
 import { type PlanBinaries, readPlanInfo } from '@hoodcloud/domain/release/import/upgrade-plan';
 import type { WatchedChain } from './candidate-nodes.ts';
@@ -48,7 +47,7 @@ export function readInfoFiles(
 }
 
 async function follow(send: typeof fetch, info: string, allowUnchecked: boolean): Promise<PlanBinaries> {
-  const signal = timeoutSignal(TIMEOUT_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const readText = async (url: string): Promise<string> => {
     const { status, body } = await fetchSmall({ fetch: send, signal }, url);
     if (status !== 200) throw new ReleaseError('bad_response', `${url} returned HTTP ${status}`);

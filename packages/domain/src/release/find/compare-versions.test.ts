@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { compareVersions, hasSuffix, isNewerThanSome, isSameMinor } from './compare-versions.ts';
 
@@ -30,7 +30,7 @@ it('tells a patch from a new minor version', () => {
   expect([isSameMinor('v1.2.3', '1.2'), isSameMinor('v1.2.3', '1.20.3')]).toEqual([true, false]);
 });
 
-it('is a total order of versions', () => {
+it('is a total order of versions', async () => {
   const version = fc
     .tuple(fc.array(fc.nat(11), { minLength: 1, maxLength: 3 }), fc.constantFrom('', '-rc1', '-rc.10', '-beta', '+a'))
     .map(([numbers, suffix]) => `v${numbers.join('.')}${suffix}`);
@@ -38,7 +38,7 @@ it('is a total order of versions', () => {
     const sorted = versions.toSorted((a, b) => compareVersions(a, b) ?? Number.NaN);
     return sorted.every((a, at) => sorted.slice(at).every((b) => (compareVersions(a, b) ?? 1) <= 0));
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 it('a suffix is seen after a prefix or an underscore, and a patch number is none', () => {

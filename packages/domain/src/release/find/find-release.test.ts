@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { matchingAssets } from './choose-asset.ts';
 import { chooseMember, needsDirectory, type PackedFile } from './choose-member.ts';
@@ -21,13 +21,13 @@ describe('name templates', () => {
     expect(typedVersion(template, typed)).toBe(version);
   });
 
-  it('finds any version again in the tag made from it', () => {
+  it('finds any version again in the tag made from it', async () => {
     const text = fc.stringMatching(/^[\w.+$&()[\]/-]{1,12}$/);
     const property = fc.property(text, text, (prefix, version) => {
       const template = `${prefix}{version}`;
       expect(versionInTag(template, fillTemplate(template, { version }))).toBe(version);
     });
-    fc.assert(property, SEEDED);
+    await fc.assert(property, SEEDED);
   });
 
   it('treats only * as special in a pattern, and not across directories', () => {
@@ -51,9 +51,9 @@ describe('the asset for a platform', () => {
   const ask = (platform: string, pattern: string | null = null, listed = names) =>
     matchingAssets(listed, { platform, binary: 'noded', pattern });
 
-  it('is the bare binary of the component, in whatever order the release lists its files', () => {
+  it('is the bare binary of the component, in whatever order the release lists its files', async () => {
     const shuffled = fc.shuffledSubarray(names, { minLength: names.length });
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, (listed) => void expect(ask('linux/amd64', null, listed)).toEqual(['noded-2-linux-amd64'])),
       SEEDED,
     );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { messageOf } from '../../reasons/reasons.ts';
 import { isVersionPattern, type RequiredStep, sourceRefusal, sourceRuleOf, type UpgradeStep } from './upgrade-path.ts';
@@ -44,7 +44,7 @@ it("applies a preset's steps to comparable versions, unless the manifest has its
   expect(refusal('v1', step('v7', 'v1'), [], preset)).toBeNull();
 });
 
-it('names only paths whose every step is allowed, even if manifests refer to each other', () => {
+it('names only paths whose every step is allowed, even if manifests refer to each other', async () => {
   const version = fc.integer({ min: 1, max: 6 }).map((major) => `v${major}`);
   const from = fc.array(
     fc.tuple(fc.constantFrom('', '>='), version).map((parts) => parts.join('')),
@@ -57,5 +57,5 @@ it('names only paths whose every step is allowed, even if manifests refer to eac
       expect(refusal(path[at] ?? null, known.find((one) => one.version === next) ?? step(next))).toBeNull();
     }
   });
-  fc.assert(holds, { seed: 7, numRuns: 500 });
+  await fc.assert(holds, { seed: 7, numRuns: 500 });
 });

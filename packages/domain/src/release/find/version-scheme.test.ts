@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { forkOfRelease, type KnownFork } from '../../fork/known-fork.ts';
 import { checkpointPolicy } from '../../plan/checkpoint-policy.ts';
@@ -30,7 +30,7 @@ it.each(['v9.0.6', 'v9.0.6-arabica'])('v9.0.6-mocha is another build than %s, wi
   expect([compareVersions('v9.0.6-mocha', other), compareBaseVersions('v9.0.6-mocha', other)]).toEqual([null, 0]);
 });
 
-it('names and numbers are spellings of the same releases', () => {
+it('names and numbers are spellings of the same releases', async () => {
   const version = fc.tuple(fc.constantFrom(21, 22, 23), fc.nat(20)).map((numbers) => `1.${numbers.join('.')}`);
   const property = fc.property(version, version, (one, other) => {
     const name = publishedVersion(one, NAMED);
@@ -39,7 +39,7 @@ it('names and numbers are spellings of the same releases', () => {
     const downgrade = findDowngrade({ version: other, releasedAt: null }, { version: name, releasedAt: null }, NAMED);
     expect(downgrade !== null).toBe(versionStep(other, one) === 'downgrade');
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it('drops the third number only where the project does', () => {

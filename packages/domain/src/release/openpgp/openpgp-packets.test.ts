@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { countOpenPgpKeys, dearmor, readOpenPgpKeys, readPackets } from './openpgp-packets.ts';
 
@@ -19,8 +19,8 @@ const packet = (tag: number, body: string) => encodings(tag, Buffer.from(body))[
 const armored = (data: Buffer, kind = 'PUBLIC KEY BLOCK') =>
   `-----BEGIN PGP ${kind}-----\nComment: https://a.test\n\n${data.toString('base64').replace(/.{64}/g, '$&\n')}\n=AAAA\n-----END PGP ${kind}-----\n`;
 
-it('finds the same packets under every header and armor, and none in a truncated file', () => {
-  fc.assert(
+it('finds the same packets under every header and armor, and none in a truncated file', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 15 }), fc.nat(1500), (tag, length) => {
       const body = Buffer.alloc(length, length);
       const packets = encodings(tag, body);

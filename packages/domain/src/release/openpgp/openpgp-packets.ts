@@ -46,7 +46,7 @@ function decodeBlock(block: string): string | null {
 /** Splits binary OpenPGP data into packets; null if it is anything else, or truncated. */
 export function readPackets(data: Uint8Array): Packet[] | null {
   const packets: Packet[] = [];
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     const header = readHeader(data.subarray(at, at + 6));
     if (header === null) return null;
     const end = at + header.size + header.length;

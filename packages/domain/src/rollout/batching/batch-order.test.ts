@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ScopedNode } from '../../policy/policy-scope.ts';
 import { namedBatchText, rampSize } from './batch-order.ts';
@@ -116,7 +116,7 @@ describe('a ramp', () => {
   });
 });
 
-test('with any ordering, each node is in exactly one batch and the indexes have no gap', () => {
+test('with any ordering, each node is in exactly one batch and the indexes have no gap', async () => {
   const selector = fc.constantFrom(zone('eu'), zone('us'), zone('moon'), {}, { labels: { tier: '1' } });
   const batch = fc.record(
     { selector, count: fc.integer({ min: 1, max: 5 }), percent: fc.integer({ min: 1, max: 100 }) },
@@ -133,7 +133,7 @@ test('with any ordering, each node is in exactly one batch and the indexes have 
     { requiredKeys: [] },
   );
   const strategy = fc.constantFrom('rolling' as const, 'canary' as const, 'all_at_once' as const);
-  fc.assert(
+  await fc.assert(
     fc.property(order, strategy, fc.subarray([...facts.keys()]), (given, name, nodes) => {
       const input = { ...plain, strategy: name, facts, nodes, order: given };
       const plan = planBatches(input);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ROLLOUT_STRATEGIES } from '../../state/rollout-strategy-name.ts';
 import { type BatchPlanInput, InvalidBatchSizeError, planBatches } from './batch-plan.ts';
@@ -25,16 +25,16 @@ function batchesOf(input: BatchPlanInput): string[][] {
 const sizesOf = (input: BatchPlanInput) => batchesOf(input).map((batch) => batch.length);
 
 describe('every plan', () => {
-  test('puts each node into exactly one batch', () => {
-    fc.assert(
+  test('puts each node into exactly one batch', async () => {
+    await fc.assert(
       fc.property(anyPlan, (input) => {
         expect([...planBatches(input).keys()].sort()).toEqual([...input.nodes].sort());
       }),
     );
   });
 
-  test('has no empty batch and none that is larger than asked', () => {
-    fc.assert(
+  test('has no empty batch and none that is larger than asked', async () => {
+    await fc.assert(
       fc.property(anyPlan, (input) => {
         batchesOf(input).forEach((batch, index) => {
           expect(batch.length).toBeGreaterThanOrEqual(1);
@@ -48,8 +48,8 @@ describe('every plan', () => {
     );
   });
 
-  test('fills every batch but the last, and no batch is empty', () => {
-    fc.assert(
+  test('fills every batch but the last, and no batch is empty', async () => {
+    await fc.assert(
       fc.property(anyPlan, (input) => {
         const sizes = sizesOf(input);
         sizes.slice(0, -1).forEach((size, index) => {
@@ -59,8 +59,8 @@ describe('every plan', () => {
     );
   });
 
-  test('does not depend on the order of the nodes, and is the same each time', () => {
-    fc.assert(
+  test('does not depend on the order of the nodes, and is the same each time', async () => {
+    await fc.assert(
       fc.property(anyPlan, (input) => {
         const plan = planBatches(input);
         expect(planBatches({ ...input, nodes: [...input.nodes].reverse() })).toEqual(plan);
@@ -133,8 +133,8 @@ describe('several node types', () => {
   test.each([
     ['the least valuable first', null],
     ['in the order given', TYPES.toReversed()],
-  ])('go one after the other, %s, and never share a batch', (_, listed) => {
-    fc.assert(
+  ])('go one after the other, %s, and never share a batch', async (_, listed) => {
+    await fc.assert(
       fc.property(anyPlan, (plan) => {
         fc.pre(plan.strategy !== 'all_at_once');
         const batches = typed(plan, listed);
@@ -162,13 +162,13 @@ describe('with nodes that are down', () => {
     return { ...plan, nodes: [...facts.keys()], facts };
   });
 
-  test('a canary runs if any node does, however the canaries are chosen', () => {
+  test('a canary runs if any node does, however the canaries are chosen', async () => {
     const anyOrder = fc.constantFrom(
       null,
       { canary_node_ids: ['n0'] },
       { canary_selector: { node_types: ['sentry'] } },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anyFleet, anyOrder, (input, order) => {
         const runs = (id: string) => input.facts.get(id)?.downAs === null;
         const [canaries = []] = batchesOf({ ...input, strategy: 'canary', order, nodeTypes: null });
@@ -178,8 +178,8 @@ describe('with nodes that are down', () => {
     );
   });
 
-  test('those that stay down come last, whatever their type, and in batches of their own', () => {
-    fc.assert(
+  test('those that stay down come last, whatever their type, and in batches of their own', async () => {
+    await fc.assert(
       fc.property(anyFleet, fc.constantFrom(undefined, null), (input, nodeTypes) => {
         const staysDown = batchesOf({ ...input, strategy: 'rolling', nodeTypes }).flatMap((ids) => {
           const kinds = new Set(ids.map((id) => ['standby', 'stopped'].includes(input.facts.get(id)?.downAs ?? '')));

@@ -37,9 +37,7 @@ export interface BatchPlanInput {
 
 /** Where a batch comes from: the canaries, the named batch at this position, or the remaining nodes. */
 export type BatchSource =
-  | { readonly kind: 'canary' }
-  | { readonly kind: 'named'; readonly position: number }
-  | { readonly kind: 'rest' };
+  { readonly kind: 'canary' } | { readonly kind: 'named'; readonly position: number } | { readonly kind: 'rest' };
 
 /** Nodes that are upgraded together. Never empty. */
 export interface PlannedBatch {
@@ -160,7 +158,7 @@ function take(left: Set<string>, ids: readonly string[]): readonly string[] {
 
 function cut(ids: readonly string[], sizeOf: (position: number) => number): PlannedBatch[] {
   const batches: PlannedBatch[] = [];
-  for (let start = 0; start < ids.length; ) {
+  for (let start = 0; start < ids.length;) {
     const size = sizeOf(batches.length);
     batches.push({ source: { kind: 'rest' }, nodeIds: ids.slice(start, start + size) });
     start += size;

@@ -61,8 +61,7 @@ export interface ControlFacts {
 }
 
 export type ControlVerdict =
-  | { readonly legal: true }
-  | { readonly legal: false; readonly code: string; readonly message: string };
+  { readonly legal: true } | { readonly legal: false; readonly code: string; readonly message: string };
 
 export const LEGAL: ControlVerdict = { legal: true };
 

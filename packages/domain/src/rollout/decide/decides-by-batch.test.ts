@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { explainRollout } from '../../explain/explain-rollout.ts';
 import { aChain, aControl, aNode, aRollout, aRow, ended, inFlight } from '../../testing/snapshot-builder.ts';
@@ -52,9 +52,9 @@ function outcomeOf(snapshot: RolloutSnapshot) {
   return { decision, reasons, turn, controls: controlFacts(snapshot, { rollout: null, node: null }) };
 }
 
-test('the decision, its explanation and the legal controls do not depend on the rows of other batches', () => {
+test('the decision, its explanation and the legal controls do not depend on the rows of other batches', async () => {
   let shortened = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(snapshots, (whole) => {
       const part = withoutOtherBatches(whole, NOW);
       if (part.nodes.length < whole.nodes.length) shortened += 1;

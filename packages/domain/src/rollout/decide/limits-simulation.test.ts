@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type LimitFigures, SharedFleet } from '../../testing/shared-fleet.ts';
 
@@ -71,9 +71,9 @@ function happen(fleet: SharedFleet, now: number, what: Step): void {
   }
 }
 
-test('no schedule of rollouts, completions, failures and restarts ever exceeds a budget or the quorum limit', () => {
+test('no schedule of rollouts, completions, failures and restarts ever exceeds a budget or the quorum limit', async () => {
   const figures: LimitFigures = { starts: 0, budgetReached: 0, quorumReached: 0, givenUp: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fleets, ({ sizes, strategies, budgets: specs, steps: all }) => {
       const fleet = new SharedFleet(sizes, specs, strategies, figures);
       let now = 2_000;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { reason, severityOf } from '../../reasons/reasons.ts';
 import { aSnapshot, ended } from '../../testing/snapshot-builder.ts';
@@ -23,7 +23,7 @@ const FATES = {
   broken: { status: 'failed' },
 } as const;
 
-it('succeeds exactly if no node lacks the release, whatever failures are tolerated or were repaired', () => {
+it('succeeds exactly if no node lacks the release, whatever failures are tolerated or were repaired', async () => {
   const fleets = fc.array(fc.constantFrom(...Object.keys(FATES)), { minLength: 1, maxLength: 4 });
   const property = fc.property(fleets, fc.constantFrom('running', 'failed'), (fates, status) => {
     const has = (...some: string[]) => fates.some((fate) => some.includes(fate));
@@ -37,7 +37,7 @@ it('succeeds exactly if no node lacks the release, whatever failures are tolerat
     if (isLacking && !has('upgraded', 'current')) expect(end.status).toBe('failed');
     if (has('upgraded')) expect(castsDoubtOnRelease(facts)).toBe(has('undone', 'broken'));
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it('the end of a rollout that does not pause for a regression is a warning', () => {

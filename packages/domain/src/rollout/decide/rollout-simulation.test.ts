@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isEndedNode } from '../../state/node-upgrade-status.ts';
 import { isEndedRollout } from '../../state/rollout-status.ts';
@@ -41,8 +41,8 @@ function simulate(spec: World, steps: readonly Step[]): RolloutWorld {
 
 test(
   'whatever nodes, hosts, chain and people do, no rule is broken and the rollout comes to its end',
-  () => {
-    fc.assert(
+  async () => {
+    await fc.assert(
       fc.property(aWorld, fc.array(aStep, { maxLength: 60 }), (spec, steps) => {
         const { rollout, rows } = simulate(spec, [START, ...steps]);
         expect(isEndedRollout(rollout.status)).toBe(true);
@@ -56,7 +56,7 @@ test(
 
 test(
   'the simulation reaches every final status, so that a pass is meaningful',
-  () => {
+  async () => {
     const expected = [
       'rollback canceled canceled_by_operator',
       'rollback failed rollback_incomplete',
@@ -68,7 +68,7 @@ test(
     ];
     const ends = new Set<string>();
     const worlds = fc.tuple(aWorld, fc.array(aStep, { minLength: 20, maxLength: 60 }));
-    for (const [spec, steps] of fc.sample(worlds, { numRuns: 1_000, seed: 7 })) {
+    for (const [spec, steps] of await fc.sample(worlds, { numRuns: 1_000, seed: 7 })) {
       const { rollout } = simulate(spec, [START, ...steps]);
       ends.add(`${rollout.direction} ${rollout.status} ${rollout.statusReason}`);
       if (ends.size === expected.length && !process.env.HOODCLOUD_TEST_FULL) break;

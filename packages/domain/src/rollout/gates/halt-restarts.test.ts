@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { beforeRestart } from '../../fork/staging.ts';
 import { aNode, aRow, aSnapshot } from '../../testing/snapshot-builder.ts';
@@ -25,28 +25,28 @@ function turn(goal, minutesLeft: number, open: Partial<OpenRestart>[] = [], ids 
   );
 }
 
-it('never restarts a node while the agent of another is restarting it', () => {
-  fc.assert(
+it('never restarts a node while the agent of another is restarting it', async () => {
+  await fc.assert(
     fc.property(goals, fc.nat(120), (goal, left) => turn(goal, left, [{ status: 'restarting' }]).next === null),
     SEEDED,
   );
 });
 
-it('restarts a held node last, and only in the last hour', () => {
+it('restarts a held node last, and only in the last hour', async () => {
   const property = fc.property(goals, fc.nat(120), (goal, left) => {
     expect(turn(goal, left).next?.row.nodeId).toBe('b');
     expect(turn(goal, left, [], ['a']).next !== null).toBe(left <= 60);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
-it('waits for a check without limit, and near the height for its share of the time', () => {
+it('waits for a check without limit, and near the height for its share of the time', async () => {
   const statuses = fc.constantFrom('checking', 'failed');
   const property = fc.property(goals, statuses, fc.nat(120), fc.nat(30), (goal, status, left, took) => {
     const { next } = turn(goal, left, [{ status, beganAt: NOW - took * 60_000 }]);
     expect(next !== null).toBe(left <= 60 && 3 * took >= left);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
 it('lets a node that has failed its check restart again', () => {

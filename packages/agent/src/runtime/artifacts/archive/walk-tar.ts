@@ -1,6 +1,5 @@
-import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
-import type { ReadEntry } from 'tar';
+import type { EntryData, ParseEvent } from 'tar';
 import { noteProgress } from '../../../host/work-progress.ts';
 import {
   type ArchiveEntry,
@@ -21,63 +20,55 @@ const TYPES: Readonly<Record<string, ArchiveEntry['type']>> = {
   Link: 'hardlink',
 };
 
-/** Feeds the parser with backpressure. No visitor is still running when it settles. */
+/** Reads on only as fast as the visitor does. */
 export async function walkTar(
   archive: ArchiveToRead,
   tar: AsyncIterable<Uint8Array>,
   visit: EntryVisitor,
 ): Promise<void> {
-  const { Parser } = await import('tar'); // loaded on demand, to keep the agent's memory low
-  const { path, url } = archive;
+  const { path, url, signal } = archive;
   const limits = new ArchiveLimits(url, (await stat(path)).size);
-  const failure = new AbortController();
-  const signal = AbortSignal.any([archive.signal, failure.signal]);
-  const fail = (error: unknown) => failure.abort(error);
-  let visits: Promise<void> = Promise.resolve();
-  const visitNext = async (entry: ReadEntry) => {
-    signal.throwIfAborted();
+  const events = parse(tar, limits, signal);
+  for await (const event of events) {
+    if (event.type !== 'entry') continue;
+    const { entry } = event;
     if (leavesFolder(entry.path)) throw archiveRefused(url, `"${entry.path}" points outside the archive`);
-    const visited = entryOf(entry, signal);
+    // The parser skips types that it does not know and does not expand sparse files, so the release would lack them.
+    if (entry.ignore || entry.type === 'SparseFile') throw archiveRefused(url, `"${entry.path}" is a ${entry.type}`);
+    const visited = entryOf(entry, events);
     limits.admit(visited);
     await visit(visited);
-    entry.resume();
-  };
-  const parser = new Parser({
-    strict: true,
-    onReadEntry: (entry) => {
-      visits = visits.then(() => visitNext(entry)).catch(fail);
-    },
-  });
-  parser.on('error', fail);
-  let hasEnded = false;
-  parser.on('eof', () => {
-    hasEnded = true;
-  });
-  // The parser skips types that it does not know, such as sparse files, and the release would lack them.
-  parser.on('ignoredEntry', ({ path, type }: ReadEntry) => fail(archiveRefused(url, `"${path}" is a ${type}`)));
-  try {
-    let bytes = 0;
-    for await (const chunk of tar) {
-      signal.throwIfAborted();
-      bytes += chunk.length;
-      limits.checkBytes(bytes);
-      noteProgress();
-      // The parser would append whatever follows the last entry to one growing buffer.
-      if (hasEnded) continue;
-      if (!parser.write(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)))
-        await once(parser, 'drain', { signal });
-    }
-    const ended = once(parser, 'end', { signal });
-    parser.end();
-    await ended;
-  } catch (error) {
-    fail(error);
   }
-  await visits;
-  signal.throwIfAborted();
 }
 
-function entryOf(entry: ReadEntry, signal: AbortSignal): ArchiveEntry {
+/** Reads past the last entry, because a decompressor reports a wrong checksum only at the end. */
+async function* parse(
+  tar: AsyncIterable<Uint8Array>,
+  limits: ArchiveLimits,
+  signal: AbortSignal,
+): AsyncGenerator<ParseEvent> {
+  const { Parser } = await import('tar'); // loaded on demand, to keep the agent's memory low
+  const parser = new Parser({ strict: true });
+  function* parsed(): Generator<ParseEvent> {
+    for (let event = parser.next(); event !== undefined; event = parser.next()) {
+      signal.throwIfAborted();
+      yield event;
+    }
+  }
+  let bytes = 0;
+  for await (const chunk of tar) {
+    signal.throwIfAborted();
+    bytes += chunk.length;
+    limits.checkBytes(bytes);
+    noteProgress();
+    parser.push(chunk);
+    yield* parsed();
+  }
+  parser.end();
+  yield* parsed();
+}
+
+function entryOf(entry: EntryData, events: AsyncIterator<ParseEvent>): ArchiveEntry {
   return {
     name: entryName(entry.path),
     type: TYPES[entry.type] ?? 'other',
@@ -85,20 +76,10 @@ function entryOf(entry: ReadEntry, signal: AbortSignal): ArchiveEntry {
     sizeBytes: entry.size,
     mode: entry.mode ?? null,
     target: async () => entry.linkpath ?? '',
-    content: async () => untilAborted(entry, signal),
+    content: async () => bodyOf(events),
   };
 }
 
-/** An entry of a damaged archive never ends, so its reader must be woken. */
-async function* untilAborted(entry: ReadEntry, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-  const wake = () => entry.destroy(signal.reason);
-  entry.on('error', () => undefined); // thrown below
-  signal.throwIfAborted();
-  signal.addEventListener('abort', wake);
-  try {
-    if (entry.size > 0) yield* entry;
-  } finally {
-    signal.removeEventListener('abort', wake);
-  }
-  signal.throwIfAborted();
+async function* bodyOf(events: AsyncIterator<ParseEvent>): AsyncGenerator<Uint8Array> {
+  for (let next = await events.next(); next.value?.type === 'body'; next = await events.next()) yield next.value.data;
 }

@@ -99,7 +99,7 @@ export class ContainerFiles {
   /** The content of a regular file with a short name; empty when it isn't there. */
   async text(path: string): Promise<string> {
     const archive = await this.archive(path);
-    for (let at = 0; archive !== null && at + TAR_BLOCK <= archive.length; ) {
+    for (let at = 0; archive !== null && at + TAR_BLOCK <= archive.length;) {
       const size = Number.parseInt(archive.toString('ascii', at + 124, at + 136), 8) || 0;
       const isRegular = archive.toString('ascii', at + 156, at + 157) === '0';
       if (isRegular) return archive.toString('latin1', at + TAR_BLOCK, at + TAR_BLOCK + size);

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timeoutSignal } from '@hoodcloud/domain/network/timeout-signal';
 import type { CommandEnd } from '../../../host/run-command.ts';
 import type { DockerApi } from './docker-api.ts';
 import { DockerError, nullOnStatus } from './docker-error.ts';
@@ -29,7 +28,7 @@ export async function runContainer(
     if (!(error instanceof DockerError) || error.status === null || error.status === 404) throw error;
     return { code: NOT_RUN, killedBy: null, timedOut: false, output: error.said };
   }
-  const until = AbortSignal.any([signal, timeoutSignal(timeoutMs)]);
+  const until = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   let view = await engine.container(id);
   while (view?.State.Running && !until.aborted) {
     await sleep(POLL_MS);
@@ -71,7 +70,7 @@ export async function containerLog(
 /** Without a TTY, Docker prefixes each chunk with a header: the stream, three zeros and the length. */
 function withoutHeaders(bytes: Buffer): Buffer {
   const pieces: Buffer[] = [];
-  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
     const end = at + HEADER_BYTES + bytes.readUInt32BE(at + 4);
     pieces.push(bytes.subarray(at + HEADER_BYTES, end));
     at = end;

@@ -88,11 +88,11 @@ function essential(changes: readonly LayerChange[], carried: ReadonlySet<string>
 
 /** The saved paths, and everything that the directories among them held. */
 async function pathsIn(layer: SavedLayer): Promise<Set<string>> {
-  const { list } = await import('tar'); // loaded on demand, to keep the agent's memory low
+  const { listSync } = await import('tar'); // loaded on demand, to keep the agent's memory low
   const paths = new Set<string>();
   for (const [top, archive] of Object.entries(layer)) {
-    const parser = list({ sync: true, onReadEntry: ({ path }) => paths.add(posix.resolve(top, '..', path)) });
-    parser.end(Buffer.from(archive, 'base64'));
+    const input = Buffer.from(archive, 'base64');
+    listSync({ input, onEntry: ({ path }) => void paths.add(posix.resolve(top, '..', path)) });
   }
   return paths;
 }

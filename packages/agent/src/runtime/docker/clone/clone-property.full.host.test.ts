@@ -2,7 +2,7 @@ import { createDockerLab, type DockerLab, dockerAvailable } from '@hoodcloud/tes
 import { imageHere } from '@hoodcloud/testkit/docker-lab/image-pull';
 import { serviceImage } from '@hoodcloud/testkit/docker-lab/service-image';
 import type Docker from 'dockerode';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   type RandomContainer,
@@ -67,7 +67,7 @@ describe.skipIf(!dockerAvailable())('a container made with random options', () =
     const defaults = (await engine.getImage(image).inspect()) as unknown as ImageInspect;
     let number = 0;
     await fc.assert(
-      fc.asyncProperty(randomContainer(SURROUNDINGS), async ({ body, joins }: RandomContainer) => {
+      fc.property(randomContainer(SURROUNDINGS), async ({ body, joins }: RandomContainer) => {
         const name = `random-${number++}`;
         const old = await engine.createContainer({ ...body, name, Image: image });
         for (const { network, endpoint } of joins) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ArgsChange } from '../../contract/service-definition.ts';
 import type { ContainerInspect } from '../api/container-inspect.ts';
@@ -20,7 +20,7 @@ it.each<[string, ArgsChange, string]>([
   expect(changedArgs(before.split(' '), wanted).join(' ')).toBe(after);
 });
 
-it('keeps the other flags in order, and changes nothing the second time', () => {
+it('keeps the other flags in order, and changes nothing the second time', async () => {
   const name = fc.constantFrom('--a', '--ab', '--c', '-d');
   const flag = fc
     .tuple(name, fc.constantFrom([], ['=1'], [' x']))
@@ -41,7 +41,7 @@ it('keeps the other flags in order, and changes nothing the second time', () => 
       );
     },
   );
-  fc.assert(property, { seed: 20 });
+  await fc.assert(property, { seed: 20 });
 });
 
 it.each([

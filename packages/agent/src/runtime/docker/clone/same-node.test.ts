@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isSameComposeService, runsSameNode, sharesData, type Workload } from './same-node.ts';
 
@@ -37,10 +37,10 @@ describe('a container that shares the node’s data', () => {
     expect(runsSameNode({ mounts: [], commands: [['entry.sh'], ['noded']] }, running('noded'))).toBe(true);
   });
 
-  it('is a copy whenever it has the same command', () => {
+  it('is a copy whenever it has the same command', async () => {
     const word = fc.oneof(fc.string(), fc.constantFrom('sh', '-c', 'env', '--', 'A=1', '/data/x', '--home'));
     const same = (command: string[]) => runsSameNode(running(command), running(command));
-    fc.assert(fc.property(fc.array(word, { minLength: 1 }), same), { seed: 57 });
+    await fc.assert(fc.property(fc.array(word, { minLength: 1 }), same), { seed: 57 });
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { containerInspect, imageInspect } from '../../../testing/docker/test-inspect.ts';
 import type { ContainerConfig } from '../api/container-inspect.ts';
@@ -29,16 +29,16 @@ describe('a change of image', () => {
     expect(replacedEntrypoint(...change(flagged, VENDOR, scripted))).toBeNull();
   });
 
-  it('replaces nothing when both images have the same defaults', () => {
+  it('replaces nothing when both images have the same defaults', async () => {
     const words = fc.array(fc.oneof(fc.string({ minLength: 1 }), fc.constantFrom('sh', '-c', 'tini', '--')));
     const config = fc.record({ Entrypoint: words, Cmd: words });
     const keeps = (container: ContainerConfig, image: ContainerConfig) =>
       replacedEntrypoint(...change(container, image, image)) === null;
-    fc.assert(
+    await fc.assert(
       fc.property(config, (image) => keeps(image, image)),
       { seed: 57 },
     );
-    fc.assert(fc.property(config, config, keeps), { seed: 57 });
+    await fc.assert(fc.property(config, config, keeps), { seed: 57 });
   });
 });
 

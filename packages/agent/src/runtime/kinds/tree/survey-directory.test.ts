@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { contentOf, type TreeEntry } from '../../tree/tree-entry.ts';
 import { fateOf, type PathFacts } from './survey-directory.ts';
@@ -27,20 +27,20 @@ const always = (holds: (facts: PathFacts) => void) => fc.assert(fc.property(fact
 const isOperators = ({ onDisk, shipped, incoming }: PathFacts) =>
   ![shipped, incoming].map(contentOf).includes(contentOf(onDisk));
 
-it('never discards content that no release has', () => {
-  always((path) => {
+it('never discards content that no release has', async () => {
+  await always((path) => {
     if (isOperators(path)) expect(fateOf(path)).not.toBe('replace');
   });
 });
 
-it("always installs the release's libraries", () => {
-  always((path) => {
+it("always installs the release's libraries", async () => {
+  await always((path) => {
     if (path.incoming?.path === 'lib/node.jar') expect(['replace', 'preserve']).toContain(fateOf(path));
   });
 });
 
-it("keeps the operator's keys and protected configs", () => {
-  always((path) => {
+it("keeps the operator's keys and protected configs", async () => {
+  await always((path) => {
     const isCovered =
       path.onDisk.path === 'node_key.json' || (path.isProtected && path.onDisk.path === 'conf/node.toml');
     if (isCovered && isOperators(path)) expect(fateOf(path)).toBe('keep');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeMessage, encodeCall, messageSize, ValueReader } from './message.ts';
 
@@ -15,7 +15,7 @@ it('lays out a call as the D-Bus specification does', () => {
   );
 });
 
-it('reads back any arguments, and only once the whole message is there', () => {
+it('reads back any arguments, and only once the whole message is there', async () => {
   const property = fc.property(fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 4 }), fc.nat(), (args, cut) => {
     const bytes = callWith(args);
     expect(messageSize(bytes.subarray(0, cut % bytes.length))).toBeNull();
@@ -24,7 +24,7 @@ it('reads back any arguments, and only once the whole message is there', () => {
     const reader = body();
     expect([member, ...args.map(() => reader.read('s'))]).toEqual(['Do', ...args]);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
 /** {A: an empty a(st), B: (yv) with a double inside, C: (uo)} */
@@ -38,7 +38,7 @@ it('skips the values that are not wanted, whatever their type and padding', () =
   expect([...values]).toEqual([['C', [5, '/']]]);
 });
 
-it('throws only a RangeError on damaged bytes', () => {
+it('throws only a RangeError on damaged bytes', async () => {
   const property = fc.property(fc.nat(DICTIONARY.length - 1), fc.nat(255), fc.boolean(), (at, byte, isWanted) => {
     const damaged = Buffer.from(DICTIONARY).fill(byte, at, at + 1);
     try {
@@ -47,6 +47,6 @@ it('throws only a RangeError on damaged bytes', () => {
       expect(error).toBeInstanceOf(RangeError);
     }
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
   expect(() => messageSize(Buffer.from('HTTP/1.1 400 Bad Request'))).toThrow(RangeError);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Resources that random containers may use. They exist before the first container is created. */
 export interface Surroundings {
