@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
-import { droppedLibraries } from '../../tools/compat/release-libraries.ts';
 import { checkOutRelease } from '../../tools/compat/release-tree.ts';
 
 it('a shallow clone is told to fetch its history', async () => {
@@ -18,13 +17,4 @@ it('a shallow clone is told to fetch its history', async () => {
   } finally {
     rmSync(clone, { recursive: true, force: true });
   }
-});
-
-it('installed libraries are reused unless one that the release needs has another version', () => {
-  const locked = { 'packages/cli': { version: '0.1.0' }, 'node_modules/zod': { version: '4.6.7' } };
-  const later = { 'packages/cli': { version: '0.2.0' }, 'node_modules/new': { version: '1.0.0' } };
-  expect(droppedLibraries(locked, { ...locked, ...later })).toEqual([]);
-  expect(droppedLibraries(locked, later)).toEqual(['node_modules/zod']);
-  expect(droppedLibraries(locked, { ...locked, 'node_modules/zod': { version: '4.7.0' } })).toBeNull();
-  expect(droppedLibraries({ 'node_modules/native': { version: '1.0.0', hasInstallScript: true } }, later)).toBeNull();
 });

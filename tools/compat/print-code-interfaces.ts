@@ -46,7 +46,7 @@ const load = (name: keyof typeof MODULES) => import(pathToFileURL(pathOf(name)).
 async function commands(): Promise<CodeInterfaces['commands']> {
   const found: CodeInterfaces['commands'] = {};
   for (const name of ['hoodctl', 'hoodcloud', 'agent'] as const) {
-    const { Command } = createRequire(pathOf(name))('commander');
+    const { Command } = await import(createRequire(pathOf(name)).resolve('commander'));
     Command.prototype.parseAsync = async function (this: CommanderCommand): Promise<void> {
       Object.assign(found, describeCommands(this));
     };

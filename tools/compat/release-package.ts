@@ -19,7 +19,7 @@ export async function releasePackage(release: Exclude<Release, '0.1.0'>): Promis
   const folder = await cached(`release-package-${release}`, async (target) => {
     const { root, dispose } = await checkOutRelease(release);
     try {
-      // The release's `prepare` would first install its libraries again, over the links to today's.
+      // The release's `prepare` would first install its libraries again, over the links to the cached ones.
       await mustRun(process.execPath, ['--input-type=module', '--eval', BUILD], root);
       await mustRun('npm', ['pkg', 'delete', 'scripts.prepare'], root);
       const flags = ['--silent', '--pack-destination', target, `--cache=${join(root, 'npm-cache')}`];

@@ -38,7 +38,7 @@ export async function checkOutRelease(release: Release, repository: string = ROO
     await mustRun('git', ['archive', '--output', archive, commit], repository);
     await mustRun('tar', ['-xf', archive], root);
     rmSync(archive);
-    await provideLibraries(root, repository, `release-${commit.slice(0, 7)}`);
+    await provideLibraries(root, `release-${commit.slice(0, 7)}`);
     return { commit, root, dispose };
   } catch (error) {
     dispose();
