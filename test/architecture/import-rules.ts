@@ -92,7 +92,7 @@ const pureDomain: ImportRule = {
     if (packageOf(it.file) !== 'domain' || isTest(it.file) || it.specifier.startsWith('.') || ownPackage(it))
       return undefined;
     // A pure polyfill of a standard API. Without it the domain would need its own time zone arithmetic.
-    if (it.specifier === 'temporal-polyfill') return undefined;
+    if (it.specifier === 'temporal-polyfill/implementation') return undefined;
     return 'domain has no dependencies and does no I/O, so it may not even import node: modules';
   },
 };

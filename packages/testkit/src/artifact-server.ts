@@ -10,8 +10,13 @@ export type Behaviour =
   | { readonly kind: 'redirect'; readonly to: string }
   /** Sends the client to the very URL that it asked for. */
   | { readonly kind: 'redirect_loop' }
-  /** Announces the full length, sends the first bytes and breaks the connection. */
-  | { readonly kind: 'cut_short'; readonly afterBytes: number; readonly etag?: string }
+  /** Announces the full length, sends the first bytes and breaks the connection, at once or after `when`. */
+  | {
+      readonly kind: 'cut_short';
+      readonly afterBytes: number;
+      readonly etag?: string;
+      readonly when?: () => Promise<unknown>;
+    }
   /** What a broken proxy answers to a range: a part of the right length and total with other bytes in it. */
   | { readonly kind: 'wrong_part'; readonly etag?: string }
   /** No Content-Length; the body ends with the connection's last chunk. */
@@ -131,7 +136,10 @@ function answerWith(behaviour: Behaviour, content: Buffer, request: IncomingMess
       break;
     case 'cut_short':
       if (behaviour.etag !== undefined) response.setHeader('etag', behaviour.etag);
-      begin(content, response).write(content.subarray(0, behaviour.afterBytes), () => response.destroy());
+      void Promise.all([
+        behaviour.when?.(),
+        new Promise((sent) => begin(content, response).write(content.subarray(0, behaviour.afterBytes), sent)),
+      ]).then(() => response.destroy());
       break;
     case 'wrong_part':
       if (behaviour.etag !== undefined) response.setHeader('etag', behaviour.etag);

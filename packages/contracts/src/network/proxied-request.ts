@@ -41,8 +41,9 @@ export async function startRequest(url: URL, options: RequestOptions, proxy: URL
   if (options.signal?.aborted) giveUp();
   options.signal?.addEventListener('abort', giveUp);
   request.once('socket', stopWatching).once('error', stopWatching);
-  request.once('proxyConnect', ({ statusCode }: { statusCode: number }) => {
-    if (statusCode !== 200) request.destroy(new ProxyRefusedError(proxy, url, statusCode));
+  request.once('proxyConnect', ({ statusCode }: { statusCode?: number }) => {
+    // Plain http is forwarded without a tunnel, so the proxy has not answered yet.
+    if (statusCode !== undefined && statusCode !== 200) request.destroy(new ProxyRefusedError(proxy, url, statusCode));
   });
   return request;
 }

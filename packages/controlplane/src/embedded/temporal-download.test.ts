@@ -16,7 +16,7 @@ let archive: Buffer;
 
 function pack(...names: string[]): void {
   for (const name of names) writeFileSync(join(folder, name), `the ${name}`);
-  tar.create({ cwd: folder, file: join(folder, 'archive'), gzip: true, sync: true }, names);
+  tar.createSync({ cwd: folder, file: join(folder, 'archive'), gzip: true }, names);
   archive = readFileSync(join(folder, 'archive'));
 }
 

@@ -59,7 +59,7 @@ describe('the tarball of an upgrade', () => {
       mkdirSync(join(folder, path), { recursive: true });
       writeFileSync(join(folder, path, 'package.json'), JSON.stringify({ ...manifest, ...fields }));
     }
-    tar.create({ cwd: folder, file: join(folder, 'new.tgz'), gzip: true, sync: true }, ['package']);
+    tar.createSync({ cwd: folder, file: join(folder, 'new.tgz'), gzip: true }, ['package']);
     return join(folder, 'new.tgz');
   }
 

@@ -1,4 +1,5 @@
-import { Temporal } from 'temporal-polyfill';
+// Never Node's own Temporal, which refuses zones that `Intl` accepts and that users have stored, such as SystemV/PST8.
+import { Temporal } from 'temporal-polyfill/implementation';
 import { isZoneAbbreviation } from './time-zone.ts';
 
 /** Weekday names in ISO 8601 order. */

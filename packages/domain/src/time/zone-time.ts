@@ -1,4 +1,4 @@
-import { Temporal } from 'temporal-polyfill';
+import { Temporal } from 'temporal-polyfill/implementation';
 import { isoTime } from './iso-time.ts';
 import { firstMoment } from './weekly-window.ts';
 

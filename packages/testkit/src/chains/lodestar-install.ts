@@ -7,7 +7,7 @@ import { defaultCacheDir } from './go-binaries.ts';
 
 const run = promisify(execFile);
 
-/** It runs on Node.js 20 without downloading native code, and its chain needs no execution client. */
+/** It runs without downloading native code, and its chain needs no execution client. */
 const VERSION = '1.5.1';
 const PARTS =
   'api beacon-node config db fork-choice light-client params reqresp state-transition types utils validator';

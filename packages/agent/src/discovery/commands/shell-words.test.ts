@@ -14,9 +14,8 @@ it('words are split and expanded as the shell does it', async () => {
   const braced = ['${B}', '"${A}"', '${EMPTY:-x}', '${B:-x}', '${B:+y}'];
   const part = fc.constantFrom(...braced, 'a', '--b=', "'c $A;'", '"d $B/ #"', '$A/', '\\ ', '"\\"\\$"', 'e#', '\\\n.');
   const word = fc.array(part, { minLength: 1, maxLength: 3 }).map((parts) => parts.join(''));
-  const lines = await fc
-    .sample(fc.array(word, { minLength: 1, maxLength: 4 }), SEED)
-    .map((words) => `show ${words.join(' ')}`);
+  const samples = await fc.sample(fc.array(word, { minLength: 1, maxLength: 4 }), SEED);
+  const lines = samples.map((words) => `show ${words.join(' ')}`);
   const script = lines.join('\n');
 
   const printed = execFileSync('/bin/sh', ['-c', `show() { printf '%s|' show "$@"; echo; }\n${script}`], { env });

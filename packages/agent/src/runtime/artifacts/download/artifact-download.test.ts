@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,9 @@ import { type Download, downloadArtifact } from './artifact-download.ts';
 import { DownloadCache } from './download-cache.ts';
 
 const CONTENT = randomBytes(300_000);
+const disk = new EventEmitter();
+/** Node drops what a broken response still buffers, so there is a part to resume only once some of it is written. */
+const CUT = { kind: 'cut_short', afterBytes: 100_000, when: () => once(disk, 'written') } as const;
 let folder: string;
 let target: string;
 let server: ArtifactServer;
@@ -32,7 +36,7 @@ function download(url: string, changes: Partial<Download> = {}): Promise<void> {
     attributes: { mode: 0o755, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 },
     allowHttpHosts: ['127.0.0.1'],
     signal: AbortSignal.timeout(20_000),
-    onProgress: () => undefined,
+    onProgress: () => void disk.emit('written'),
     requireSpace: async () => undefined,
     backoff: { firstMs: 1, capMs: 5, fruitlessTries: 3 },
     ...changes,
@@ -52,13 +56,13 @@ it('brings the file with its mode under its final name, and nothing else', async
 
 describe('an interrupted transfer', () => {
   it('resumes when the server supports ranges', async () => {
-    await download(publish({ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'serve', ranges: true }));
+    await download(publish(CUT, { kind: 'serve', ranges: true }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=[1-9]\d*-$/)]);
   });
 
   it('starts over when the server sends the whole file instead of the rest', async () => {
-    await download(publish({ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'serve' }));
+    await download(publish(CUT, { kind: 'serve' }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/)]); // and uses that response as the whole file
   });
@@ -67,12 +71,12 @@ describe('an interrupted transfer', () => {
     ['a strong ETag', '"v2"', '"v2"'],
     ['a weak ETag, which proves nothing', 'W/"v2"', undefined],
   ])('asks by %s of the file for the rest of the same one', async (_, etag, ifRange) => {
-    await download(publish({ kind: 'cut_short', afterBytes: 100_000, etag }, { kind: 'serve', ranges: true }));
+    await download(publish({ ...CUT, etag }, { kind: 'serve', ranges: true }));
     expect(server.requestsFor('node').map((request) => request.ifRange)).toEqual([undefined, ifRange]);
   });
 
   it('starts over when the ETag shows that the file has changed', async () => {
-    const first = { kind: 'cut_short', afterBytes: 100_000, etag: '"v2"' } as const;
+    const first = { ...CUT, etag: '"v2"' } as const;
     await download(publish(first, { kind: 'wrong_part', etag: '"v3"' }, { kind: 'serve', ranges: true }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/), undefined]);
@@ -80,13 +84,13 @@ describe('an interrupted transfer', () => {
 
   it('starts over when the file is now shorter than the part received', async () => {
     const gone = { kind: 'status', status: 416 } as const;
-    await download(publish({ kind: 'cut_short', afterBytes: 100_000 }, gone, { kind: 'serve', ranges: true }));
+    await download(publish(CUT, gone, { kind: 'serve', ranges: true }));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/), undefined]);
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
   });
 
   it('is downloaded again in full when the parts have the right size but the wrong checksum', async () => {
-    const parts = [{ kind: 'cut_short', afterBytes: 100_000 }, { kind: 'wrong_part' }] as const;
+    const parts = [CUT, { kind: 'wrong_part' }] as const;
     await download(publish(...parts, { kind: 'serve', ranges: true }));
     expect(checksumOf(await readFile(target))).toBe(checksumOf(CONTENT));
     expect(ranges()).toEqual([undefined, expect.stringMatching(/^bytes=/), undefined]);

@@ -1,7 +1,7 @@
 /**
  * The part of the D-Bus wire format that the agent needs: method calls with string arguments, and reading what systemd
  * sends. Only little-endian messages are read, which is what systemd writes on the agent's platforms.
- * `dbus-native` needs Node 22. Its fork `@homebridge/dbus-native` takes 10 MB, decodes all 400 properties of a unit,
+ * The library `@homebridge/dbus-native` takes 10 MB, decodes all 400 properties of a unit,
  * and after its handshake the first call on systemd's private socket usually stalls.
  */
 
