@@ -72,6 +72,14 @@ afterAll(async () => {
   for (const one of [authority, other]) one.dispose();
 });
 
+it('refuses a gateway at an IP address whose certificate is for another one', async () => {
+  const tls = { ...authority.issue('elsewhere', 'IP:127.0.0.2'), clientAuthority: null };
+  const before = configure('old.test:9090', authority);
+  const { address } = await fixture.gateway({ tls });
+  await expect(reconnect({ gateway: address })).rejects.toThrow("IP: 127.0.0.1 is not in the cert's list");
+  expect(files()).toEqual(before);
+});
+
 it.each<[string, () => string[]]>([
   ['a new address', () => configure('old.test:9090', authority)],
   ['a new CA', () => configure(gateway, other)],

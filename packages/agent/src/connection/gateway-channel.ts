@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { checkServerIdentity } from 'node:tls';
 import { create } from '@bufbuild/protobuf';
 import {
   type ChannelCredentials,
@@ -7,8 +8,10 @@ import {
   credentials,
   type MethodDefinition,
   type ServiceError,
+  type VerifyOptions,
 } from '@grpc/grpc-js';
 import { readTextFile } from '@hoodcloud/contracts/common/read-input-file';
+import { certifiedIp, NO_SERVER_NAME } from '@hoodcloud/contracts/network/grpc-server-name';
 import { isExcluded, ProxySettingError, proxyFor } from '@hoodcloud/contracts/network/proxy-settings';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
 import {
@@ -43,16 +46,24 @@ export async function openChannel(controlPlane: ControlPlaneConfig, further: Cha
     'grpc.enable_retries': 0,
     ...further,
   };
-  const name = controlPlane.tls?.server_name;
-  if (name) options['grpc.ssl_target_name_override'] = name;
   const route = gatewayRoute(controlPlane.address, process.env);
-  return new Client(route.target, await channelCredentials(controlPlane), { ...options, ...route.options });
+  const security = await channelSecurity(controlPlane);
+  return new Client(route.target, security.credentials, { ...options, ...security.options, ...route.options });
 }
 
-async function channelCredentials({ tls }: ControlPlaneConfig): Promise<ChannelCredentials> {
-  if (tls === null) return credentials.createInsecure();
+async function channelSecurity({
+  address,
+  tls,
+}: ControlPlaneConfig): Promise<{ credentials: ChannelCredentials; options: ChannelOptions }> {
+  if (tls === null) return { credentials: credentials.createInsecure(), options: {} };
   const [ca, key, cert] = await Promise.all([tls.ca_file, tls.key_file, tls.cert_file].map(readPem));
-  return credentials.createSsl(ca ?? null, key ?? null, cert ?? null);
+  const ip = certifiedIp(address, tls.server_name);
+  const verify: VerifyOptions = ip === null ? {} : { checkServerIdentity: (_, peer) => checkServerIdentity(ip, peer) };
+  const named = tls.server_name ? { 'grpc.ssl_target_name_override': tls.server_name } : {};
+  return {
+    credentials: credentials.createSsl(ca ?? null, key ?? null, cert ?? null, verify),
+    options: ip === null ? named : NO_SERVER_NAME,
+  };
 }
 
 export async function readPem(file: string | null): Promise<Buffer | undefined> {

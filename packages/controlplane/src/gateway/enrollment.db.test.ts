@@ -12,6 +12,7 @@ import type {
   EnrollmentTokenView,
 } from '@hoodcloud/contracts/http/enrollment';
 import type { NodeDetail, NodeView } from '@hoodcloud/contracts/http/nodes';
+import { NO_SERVER_NAME } from '@hoodcloud/contracts/network/grpc-server-name';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
 import {
   EnrollRequestSchema,
@@ -25,7 +26,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { chainsFromPresets } from '../enrollment/chain-from-presets.ts';
 import { applyHostReport } from '../enrollment/host-report.ts';
 import { ChainFiles } from '../manifests/chain-files.ts';
-import { TestAuthority } from '../testing/gateway/certificates.ts';
+import { TestAuthority, VERIFY_LOOPBACK } from '../testing/gateway/certificates.ts';
 import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
 import { joinAt, WireAgent } from '../testing/gateway/wire-agent.ts';
 import { ApiFixture, TEST_PROFILE } from '../testing/http/api-fixture.ts';
@@ -83,7 +84,11 @@ function enroll(
   fields: Omit<MessageInitShape<typeof EnrollRequestSchema>, '$typeName'> = {},
   at = address(),
 ): Promise<EnrollResponse> {
-  const client = new Client(at, credentials.createSsl(Buffer.from(authority.certificate)));
+  const client = new Client(
+    at,
+    credentials.createSsl(Buffer.from(authority.certificate), null, null, VERIFY_LOOPBACK),
+    NO_SERVER_NAME,
+  );
   const host = { retryKey: randomBytes(16).toString('hex'), platform: { os: 'linux', arch: 'amd64' }, nodes: [node()] };
   const request = create(EnrollRequestSchema, { token, ...host, ...fields });
   const { path, requestSerialize, responseDeserialize } = agentGatewayService.enroll;

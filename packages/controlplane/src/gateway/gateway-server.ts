@@ -137,15 +137,19 @@ export async function startGatewayServer(
   const takesPlain = plainLoopback && tls?.clientAuthority === null;
   const plain = takesPlain ? server.createConnectionInjector(ServerCredentials.createInsecure()) : null;
   const sockets = new Set<Socket>();
+  const connections = new Set<Promise<void>>();
+  const inject = (socket: Socket, into: typeof injector): void => {
+    track(connections, new Promise((resolve) => socket.once('close', () => resolve())));
+    into.injectConnection(socket);
+  };
   const listener = createServer({ noDelay: true }, (socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
-    if (downloads === null && plain === null) return injector.injectConnection(socket);
+    if (downloads === null && plain === null) return inject(socket, injector);
     peekOpening(socket, (opening) => {
       if (opening === 'https' && downloads) downloads.accept(socket);
-      else if (opening === 'plain' && plain && LOOPBACK.test(socket.remoteAddress ?? ''))
-        plain.injectConnection(socket);
-      else injector.injectConnection(socket);
+      else if (opening === 'plain' && plain && LOOPBACK.test(socket.remoteAddress ?? '')) inject(socket, plain);
+      else inject(socket, injector);
     });
   });
   const port = await bind(listener, listen);
@@ -162,6 +166,8 @@ export async function startGatewayServer(
       listener.close();
       const timer = setTimeout(destroySockets, SHUTDOWN_MS);
       await new Promise((resolve) => server.tryShutdown(resolve));
+      // It calls back while the last messages, which tell each agent when to reconnect, are still unsent.
+      await Promise.all(connections);
       clearTimeout(timer);
       destroySockets(); // downloads, which gRPC does not know of
       await Promise.all(open);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type Identity, TestAuthority } from '../testing/gateway/certificates.ts';
+import { type Identity, TestAuthority, VERIFY_LOOPBACK } from '../testing/gateway/certificates.ts';
 import { GatewayFixture } from '../testing/gateway/gateway-fixture.ts';
 import { WireAgent } from '../testing/gateway/wire-agent.ts';
 import type { Gateway } from './gateway.ts';
@@ -28,6 +28,7 @@ async function dial(gateway: Gateway, identity: Identity | null, trusted = autho
     Buffer.from(trusted.certificate),
     identity && Buffer.from(identity.key),
     identity && Buffer.from(identity.certificate),
+    VERIFY_LOOPBACK,
   );
   const agent = WireAgent.dial(gateway.address, credential, channel);
   agent.hello();

@@ -1,4 +1,6 @@
-import { Client, Connection, type TLSConfig } from '@temporalio/client';
+import { getCACertificates } from 'node:tls';
+import { certifiedIp, NO_SERVER_NAME } from '@hoodcloud/contracts/network/grpc-server-name';
+import { Client, Connection, type ConnectionOptions, type TLSConfig } from '@temporalio/client';
 
 export interface TemporalAddress {
   /** host:port of the Temporal frontend. */
@@ -27,6 +29,19 @@ export function openTemporalClient(temporal: TemporalAddress): {
   client: Client;
   close(): Promise<void>;
 } {
-  const connection = Connection.lazy(connectionOptions(temporal));
+  const connection = Connection.lazy({ ...connectionOptions(temporal), ...tlsToIp(temporal) });
   return { client: new Client({ connection, namespace: temporal.namespace }), close: () => connection.close() };
+}
+
+/** Only the client needs this, because the worker connects through native code. */
+function tlsToIp({ address, tls }: TemporalAddress): ConnectionOptions {
+  const { serverNameOverride, ...rest } = tls ?? {};
+  const ip = certifiedIp(address, serverNameOverride);
+  if (tls === undefined || ip === null) return {};
+  // The SDK checks other names only against a CA that it is given.
+  const serverRootCACertificate = rest.serverRootCACertificate ?? Buffer.from(getCACertificates().join('\n'));
+  return {
+    tls: { ...rest, serverRootCACertificate, verificationServerNames: [ip] },
+    channelArgs: { ...NO_SERVER_NAME, ...(serverNameOverride && { 'grpc.default_authority': serverNameOverride }) },
+  };
 }

@@ -13,7 +13,7 @@ let proxy: GrpcTlsProxy;
 
 beforeAll(async () => {
   installTemporalRuntime({ info: () => undefined, warn: () => undefined, error: () => undefined });
-  const { key, certificate } = authority.issue('server', 'DNS:temporal.test');
+  const { key, certificate } = authority.issue('server', 'DNS:temporal.test,IP:127.0.0.1');
   authority.issue('hoodcloud');
   proxy = await startGrpcTlsProxy(sharedTemporalAddress(), { key, cert: certificate, ca: authority.certificate });
 });
@@ -37,35 +37,44 @@ function settings(change: NodeJS.ProcessEnv = {}): TemporalAddress {
   }).engine;
 }
 
-it('client and worker run a workflow through TLS, with their certificate and API key on every call', async () => {
-  const temporal = settings();
-  const activities = { UpdateGroupProgress: async () => ({ kind: 'finish', status: 'completed' }) };
-  const worker = await startTemporalWorker({ ...temporal, bundle: await cachedWorkflowBundle(), activities });
-  onTestFinished(worker.shutdown);
-  const { client, close } = openTemporalClient(temporal);
-  onTestFinished(close);
+it.each([
+  ['a name', 'temporal.test'],
+  ['an IP address', ''],
+])(
+  'client and worker run a workflow through TLS to %s, with their certificate and API key on every call',
+  async (_, name) => {
+    proxy.calls.length = 0;
+    const temporal = settings({ TEMPORAL_TLS_SERVER_NAME: name });
+    const activities = { UpdateGroupProgress: async () => ({ kind: 'finish', status: 'completed' }) };
+    const worker = await startTemporalWorker({ ...temporal, bundle: await cachedWorkflowBundle(), activities });
+    onTestFinished(worker.shutdown);
+    const { client, close } = openTemporalClient(temporal);
+    onTestFinished(close);
 
-  const result = await client.workflow.execute('RolloutGroupWorkflow', {
-    workflowId: randomUUID(),
-    taskQueue: temporal.taskQueue,
-    args: [{ version: 1, groupId: randomUUID() }],
-  });
+    const result = await client.workflow.execute('RolloutGroupWorkflow', {
+      workflowId: randomUUID(),
+      taskQueue: temporal.taskQueue,
+      args: [{ version: 1, groupId: randomUUID() }],
+    });
 
-  expect(result).toBe('completed');
-  const methods = proxy.calls.map(({ headers }) => headers[':path']?.split('/').at(-1));
-  expect(methods).toEqual(expect.arrayContaining(['StartWorkflowExecution', 'RespondWorkflowTaskCompleted']));
-  for (const { client, headers } of proxy.calls) {
-    expect([client, headers.authorization, headers['temporal-namespace']]).toEqual([
-      'hoodcloud',
-      'Bearer the-key',
-      'default',
-    ]);
-  }
-});
+    expect(result).toBe('completed');
+    const methods = proxy.calls.map(({ headers }) => headers[':path']?.split('/').at(-1));
+    expect(methods).toEqual(expect.arrayContaining(['StartWorkflowExecution', 'RespondWorkflowTaskCompleted']));
+    for (const { client, headers } of proxy.calls) {
+      expect([client, headers.authorization, headers['temporal-namespace']]).toEqual([
+        'hoodcloud',
+        'Bearer the-key',
+        'default',
+      ]);
+    }
+  },
+);
 
 it.each([
   ['no client certificate', { TEMPORAL_TLS_CLIENT_CERT_PATH: '', TEMPORAL_TLS_CLIENT_KEY_PATH: '' }],
   ['an unknown CA', { TEMPORAL_TLS_SERVER_CA_CERT_PATH: '' }],
+  ['an unknown CA at an IP address', { TEMPORAL_TLS_SERVER_CA_CERT_PATH: '', TEMPORAL_TLS_SERVER_NAME: '' }],
+  ['another IP address', { TEMPORAL_TLS_SERVER_NAME: '127.0.0.2' }],
   ['another server name', { TEMPORAL_TLS_SERVER_NAME: 'other.test' }],
 ])('with %s, neither connects and the key is not delivered', async (_, change) => {
   const temporal = settings({ ...change, TEMPORAL_API_KEY: 'undelivered' });

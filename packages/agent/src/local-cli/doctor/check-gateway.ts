@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
-import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls';
 import type { ControlPlaneConfig } from '../../config/agent-config.ts';
 import { readPem } from '../../connection/gateway-channel.ts';
 import { describeError } from '../../errors/agent-error.ts';
@@ -45,9 +45,13 @@ async function dial({ address, tls }: ControlPlaneConfig): Promise<Socket> {
   const [host, port] = [address.slice(0, at).replace(/^\[|\]$/g, ''), Number(address.slice(at + 1))];
   if (tls === null) return connected(connectPlain({ host, port }), 'connect');
   const [ca, cert, key] = await Promise.all([tls.ca_file, tls.cert_file, tls.key_file].map(readPem));
-  const servername = tls.server_name ?? (isIP(host) === 0 ? host : ''); // SNI does not allow an IP address
+  const name = tls.server_name ?? host;
+  const servername = isIP(name) === 0 ? name : ''; // SNI does not allow an IP address
   const options = { host, port, servername, ALPNProtocols: ['h2'], ca, cert, key };
-  return connected(connectTls(options), 'secureConnect');
+  return connected(
+    connectTls({ ...options, checkServerIdentity: (_, peer) => checkServerIdentity(name, peer) }),
+    'secureConnect',
+  );
 }
 
 async function connected(socket: Socket, event: 'connect' | 'secureConnect'): Promise<Socket> {

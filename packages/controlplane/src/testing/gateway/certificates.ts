@@ -2,6 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { checkServerIdentity } from 'node:tls';
+import type { VerifyOptions } from '@grpc/grpc-js';
 
 /** A key and its certificate as PEM text. */
 export interface Identity {
@@ -46,3 +48,8 @@ export class TestAuthority {
 }
 
 const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '1'];
+
+/** For a test's own channel to a gateway on 127.0.0.1, together with `NO_SERVER_NAME`. */
+export const VERIFY_LOOPBACK: VerifyOptions = {
+  checkServerIdentity: (_, certificate) => checkServerIdentity('127.0.0.1', certificate),
+};

@@ -10,6 +10,7 @@ import {
   type ServiceError,
   type StatusObject,
 } from '@grpc/grpc-js';
+import { NO_SERVER_NAME } from '@hoodcloud/contracts/network/grpc-server-name';
 import { agentGatewayService } from '@hoodcloud/contracts/wire/agent-gateway-service';
 import {
   ArtifactKind,
@@ -83,7 +84,7 @@ export class WireAgent {
   error: ServiceError | null = null;
 
   private constructor(address: string, credential: string | null, channel = credentials.createInsecure()) {
-    this.#client = new Client(address, channel, { 'grpc.use_local_subchannel_pool': 1 });
+    this.#client = new Client(address, channel, { 'grpc.use_local_subchannel_pool': 1, ...NO_SERVER_NAME });
     const metadata = new Metadata();
     if (credential !== null) metadata.set('authorization', `Bearer ${credential}`);
     this.#stream = this.#client.makeBidiStreamRequest<ConnectRequest | Buffer, ConnectResponse>(

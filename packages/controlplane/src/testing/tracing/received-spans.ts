@@ -21,7 +21,7 @@ const request = z.object({
               startTimeUnixNano: z.string(),
               endTimeUnixNano: z.string(),
               attributes,
-              status: z.object({ code: z.number(), message: z.string().optional() }),
+              status: z.object({ code: z.number().default(0), message: z.string().optional() }),
             }),
           ),
         }),
