@@ -9,11 +9,11 @@ import { step } from '../bootstrap/step.mjs';
 /** Tools that are built from the Go module proxy, because Debian does not package them. */
 const TOOLS = {
   'docker-compose': { module: 'github.com/docker/compose/v2', program: '/cmd', version: 'v2.40.3', takes: '3-15 min' },
-  kustomize: { module: 'sigs.k8s.io/kustomize/kustomize/v5', program: '', version: 'v5.7.1', takes: '40 s' },
+  kustomize: { module: 'sigs.k8s.io/kustomize/kustomize/v5', program: '', version: 'v5.8.3', takes: '40 s' },
   kubeconform: {
     module: 'github.com/yannh/kubeconform',
     program: '/cmd/kubeconform',
-    version: 'v0.7.0',
+    version: 'v0.8.0',
     takes: '10 s',
   },
 };
