@@ -64,7 +64,7 @@ export async function createSdkNode({ host, dir }: ClientSite): Promise<{ binary
 
 const cosmosSdk: RealClient = {
   preset: 'cosmos-sdk',
-  client: 'a Cosmos SDK v0.54 chain',
+  client: 'a Cosmos SDK v0.55 chain',
   async start(site) {
     const { binary, node } = await createSdkNode(site);
     await site.run(binary, 'start', '--home', node.home);

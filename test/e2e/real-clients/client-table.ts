@@ -72,7 +72,7 @@ const cometHeight = ({ ip }: Host): Promise<number> => height(`http://${ip}:2665
 export const UPGRADED_CLIENTS: readonly UpgradedClient[] = [
   {
     preset: 'cosmos-sdk',
-    runs: ['a Cosmos SDK v0.54 chain'],
+    runs: ['a Cosmos SDK v0.55 chain'],
     unit: 'forkd',
     found: { chain: 'forkd-1', type: 'validator', version: /^v1$/ },
     upgradeFlags: ['--github', 'example/forkd'],

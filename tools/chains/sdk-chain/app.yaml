@@ -24,6 +24,8 @@ modules:
           permissions: [burner, staking]
         - account: not_bonded_tokens_pool
           permissions: [burner, staking]
+        - account: key_rotation_fee_pool
+          permissions: [burner]
   - name: bank
     config:
       "@type": cosmos.bank.module.v1.Module

@@ -11,7 +11,7 @@ const vitest = await startVitest(
   {
     config: false,
     include: [file],
-    reporters: ['json'],
+    reporters: [['json', { stdout: true }]],
     testNamePattern,
     watch: false,
     fileParallelism: false,

@@ -11,7 +11,7 @@ export const UNDECLARED_FORK =
 export const cosmosSdk: Preset = {
   ...anyBinary,
   title: 'Any Cosmos SDK chain',
-  tested_with: ['a Cosmos SDK v0.54 chain'],
+  tested_with: ['a Cosmos SDK v0.55 chain'],
   budgets: { acquire_seconds: 900, stop_seconds: 300, start_seconds: 60 },
   releases: {},
   has_governance: true,
