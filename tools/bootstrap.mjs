@@ -1,10 +1,8 @@
 #!/usr/bin/env node
 // Entry point of every `npm run` script. It has no dependencies, because it installs them.
 // Usage: node tools/bootstrap.mjs VERB [arguments]; `help` lists the verbs.
-import { needNode } from './bootstrap/need-node.mjs';
+import './bootstrap/need-node.mjs';
 import { SetupError } from './bootstrap/setup-error.mjs';
-
-needNode();
 
 /** Verb → its help text and the module whose `run(args)` returns the exit code. Modules are imported on demand. */
 const VERBS = {

@@ -7,9 +7,10 @@ import { dirname, join } from 'node:path';
 import { createLab, type HostLab, hostsAvailable } from '@hoodcloud/testkit/host-lab/host-lab';
 import type { Host } from '@hoodcloud/testkit/host-lab/lab-host';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { ensureToolchain } from '../../tools/agent-package/toolchain.mjs';
 import { condaProgram } from '../../tools/bootstrap/conda-program.mjs';
 import { mustRun } from '../../tools/compat/must-run.ts';
+import { cached } from '../../tools/compat/release-libraries.ts';
+import { releasePackage } from '../../tools/compat/release-package.ts';
 import { imageNode } from '../../tools/images/build-images.mjs';
 import { downloadToCache } from '../../tools/temporal/download.mjs';
 import { type InstalledPackage, installPackage } from './installed-package.ts';
@@ -32,6 +33,15 @@ exec /opt/real/temporal server start-dev --headless --db-filename "$2" --port "$
 END
 chmod +x "$2"`,
 };
+
+/** The oldest Node that the earlier releases ran on. */
+async function oldNode() {
+  const name = `node-linux-${process.arch}`;
+  const folder = await cached(`${name}-20`, async (target) => {
+    await mustRun('npm', ['install', '--ignore-scripts', '--prefix', target, `${name}@20`], target);
+  });
+  return join(folder, 'node_modules', name, 'bin/node');
+}
 
 describe.runIf(hostsAvailable())('the package on a host with only Node', { timeout: LONG }, () => {
   const mirror = createServer(({ url }, response) => {
@@ -62,9 +72,11 @@ describe.runIf(hostsAvailable())('the package on a host with only Node', { timeo
     archive = readFileSync(file);
     const binds = [
       { source: installed.prefix, target: '/opt/npm' },
+      { source: installed.tarball(), target: '/opt/new.tgz' },
+      { source: await releasePackage('0.3.0'), target: '/opt/old.tgz' },
       { source: temporal, target: '/opt/real/temporal' },
       { source: await imageNode(), target: '/opt/node/node' },
-      { source: (await ensureToolchain(process.arch)).node, target: '/opt/old-node/node' },
+      { source: await oldNode(), target: '/opt/old-node/node' },
     ];
     host = await lab.up('server', { binds });
     await once(mirror.listen(0, lab.controlAddress), 'listening');
@@ -93,11 +105,14 @@ describe.runIf(hostsAvailable())('the package on a host with only Node', { timeo
     expect(await host.sh("find /srv/home -type f; find /etc/systemd -name 'hoodcloud*'")).toBe('');
   });
 
-  it('says which Node it needs on an older one, and installs nothing', async () => {
-    const { code, stderr } = await run('hoodcloud server install', '/opt/old-node');
-    expect([code, stderr]).toEqual([1, expect.stringContaining('needs Node 26 or newer')]);
-    expect(await host.sh("find /srv/home -type f; find /etc/systemd -name 'hoodcloud*'")).toBe('');
-  });
+  it.each(['hoodcloud server install', 'hoodctl status', 'hoodcloud-agent status'])(
+    '`%s` says which Node it needs on an older one, and installs nothing',
+    async (command) => {
+      const { code, stderr } = await run(command, '/opt/old-node');
+      expect([code, stderr]).toEqual([1, expect.stringContaining('needs Node 26 or newer')]);
+      expect(await host.sh("find /srv/home -type f; find /etc/systemd -name 'hoodcloud*'")).toBe('');
+    },
+  );
 
   it('downloads Temporal once and serves hoodctl', async () => {
     const sha256 = createHash('sha256').update(archive).digest('hex');
@@ -112,6 +127,26 @@ describe.runIf(hostsAvailable())('the package on a host with only Node', { timeo
     await host.writeFile(`/srv/home/bin/${tool}`, `#!/bin/sh\n${TOOLS[tool]}\n`);
     const outcome = await run('chmod +x /srv/home/bin/*; hoodcloud server install');
     expect(outcome, outcome.stderr).toMatchObject(prints(/Ready\./));
+  });
+
+  it('leaves 0.3.0 running when its Node is too old for the upgrade, and moves the service to a newer one', async () => {
+    const [older, newer] = ['/opt/old-node:/usr/local/bin', '/opt/node:/usr/local/bin'];
+    const hoodcloud = 'HOODCLOUD_TEMPORAL_BIN=/opt/real/temporal /srv/npm/bin/hoodcloud';
+    const runsOn = () => host.sh('readlink /proc/$(systemctl show --value -p MainPID hoodcloud-server)/exe');
+    await host.sh('rm -rf /var/lib/hoodcloud-server');
+    const first = await run(
+      `npm install --global --offline --prefix /srv/npm /opt/old.tgz; ${hoodcloud} server install`,
+      older,
+    );
+    expect(first, first.stderr).toMatchObject(prints(/Ready\./));
+
+    const refused = await run(`${hoodcloud} server upgrade /opt/new.tgz`, older);
+    expect([refused.code, refused.stderr]).toEqual([1, expect.stringMatching(/needs Node 26.*with all of its data/s)]);
+    expect(await runsOn()).toContain('/opt/old-node/node');
+
+    const upgraded = await run(`${hoodcloud} server upgrade /opt/new.tgz; hoodctl join-command`, newer);
+    expect(upgraded, upgraded.stderr).toMatchObject(prints(/Ready\..*hcenroll_/s));
+    expect(await runsOn()).toContain('/opt/node/node');
   });
 
   it('has hoodctl as a package of its own, under 5 MB and with nothing of one platform', async () => {

@@ -23,6 +23,7 @@ await build({
   format: 'esm',
   legalComments: 'none',
   logLevel: 'warning',
+  inject: [join(ROOT, 'tools/bootstrap/need-node.mjs')],
   plugins: [temporalClientOnly, withoutInkTools],
   // Selects React's production build for the terminal UI.
   ...(['cli', 'demo'].includes(name) && { define: { 'process.env.NODE_ENV': '"production"' } }),

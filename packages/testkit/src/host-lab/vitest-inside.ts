@@ -31,7 +31,8 @@ export interface InsideTest {
  * @throws HostLabError when vitest itself could not run
  */
 export async function vitestInside(host: Host, file: string, only?: RegExp): Promise<InsideTest[]> {
-  const command = ['node', RUNNER, relative(CHECKOUT, file), only?.source ?? ''];
+  // The filter sees " > " between a suite and its test, where the report has a space.
+  const command = ['node', RUNNER, relative(CHECKOUT, file), only?.source.replaceAll(' ', '(?: > | )') ?? ''];
   const outcome = await host.exec('env', '-C', CHECKOUT, ...command);
   const report = outcome.stdout.split('\n').find((line) => line.startsWith('{"numTotalTestSuites"'));
   if (report === undefined)
