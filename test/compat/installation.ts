@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,6 +13,7 @@ import { allFree } from '@hoodcloud/controlplane/embedded/child-server';
 import type { ArtifactServer } from '@hoodcloud/testkit/artifact-server';
 import { bundledProgram } from '@hoodcloud/testkit/bundled-program';
 import { until } from '@hoodcloud/testkit/until';
+import { ensureToolchain } from '../../tools/agent-package/toolchain.mjs';
 import { ROOT } from '../../tools/bootstrap/paths.mjs';
 import { checkOutRelease, type Release } from '../../tools/compat/release-tree.ts';
 import type { Hoodctl } from '../e2e/stack/hoodctl.ts';
@@ -35,6 +36,7 @@ export class Installation {
   readonly #folder = mkdtempSync(join(tmpdir(), 'hoodcloud-compat-'));
   readonly #dataDir = join(this.#folder, 'data');
   readonly #agent = join(this.#folder, 'hoodcloud-agent.mjs');
+  readonly #node = join(this.#folder, 'node');
   readonly #hosts: TinyHost[] = [];
   #releaseProgram: Program = [];
   #disposeRelease = (): void => undefined;
@@ -53,6 +55,8 @@ export class Installation {
       (name) => import(join(root, `test/e2e/stack/${name}.ts`)),
     );
     this.#fixtures = Object.assign({}, ...(await Promise.all(fixtures)));
+    // On today's Node these agents cannot use TLS to an IP address. Their binaries hold this one.
+    symlinkSync((await ensureToolchain(process.arch)).node, this.#node);
     await this.exporter.listen();
     this.#ports = await lastingPorts();
     this.plane = new DevPlane(this.#releaseProgram, this.#dataDir, this.#ports);
@@ -94,6 +98,8 @@ export class Installation {
     writeFileSync(`${this.#agent}.new`, await bundledProgram('agent'));
     await Promise.all(hosts.map(({ agent }) => agent.stop()));
     renameSync(`${this.#agent}.new`, this.#agent);
+    rmSync(this.#node);
+    symlinkSync(process.execPath, this.#node);
     const restarted = new Date();
     for (const { agent } of hosts) agent.start();
     await this.untilReporting(hosts, restarted);
@@ -109,7 +115,7 @@ export class Installation {
     writeFileSync(profileFile, JSON.stringify({ ...profile, node_types: [...new Set([NODE_TYPE, ...types])] }));
     const parts = {
       plane: { gateway, hoodctl: this.hoodctl },
-      programs: { agent: [process.execPath, this.#agent] },
+      programs: { agent: [this.#node, this.#agent] },
       exporter: this.exporter,
       folder: this.#folder,
     } as unknown as ConstructorParameters<typeof TinyHost>[0];

@@ -130,7 +130,7 @@ describe.runIf(hostsAvailable())('the package on a host with only Node', { timeo
   });
 
   it('leaves 0.3.0 running when its Node is too old for the upgrade, and moves the service to a newer one', async () => {
-    const [older, newer] = ['/opt/old-node:/usr/local/bin', '/opt/node:/usr/local/bin'];
+    const [older, newer] = ['/opt/old-node', '/opt/node'];
     const hoodcloud = 'HOODCLOUD_TEMPORAL_BIN=/opt/real/temporal /srv/npm/bin/hoodcloud';
     const runsOn = () => host.sh('readlink /proc/$(systemctl show --value -p MainPID hoodcloud-server)/exe');
     await host.sh('rm -rf /var/lib/hoodcloud-server');

@@ -19,7 +19,7 @@ try {
     writeFileSync(join(bin, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
   script('hoodctl', `exec ${lab.programs.hoodctl.join(' ')} "$@"`);
   for (const host of lab.hosts) {
-    const shell = 'env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root sh -c "$*"';
+    const shell = 'env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root sh -c "$*"';
     script(host.name, `exec nsenter -t ${await host.pid()} -m -u -i -n -p -C -- ${shell}`);
   }
   const { key } = await createApiKey(lab.plane.db, { name: 'operator', createdBy: 'lab' });

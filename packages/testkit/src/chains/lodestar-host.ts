@@ -19,11 +19,6 @@ const SCRIPT_PATH = '/usr/local/lib/start.cjs';
 const SCRIPT = `Object.assign(process.env, { NODE_BACKEND: 'js', LODESTAR_PRESET: 'minimal' });
 // This release's beacon node may never finish its shutdown, and an upgrade kills no node.
 process.once('SIGTERM', () => setTimeout(() => process.kill(process.pid, 'SIGKILL'), 3000).unref());
-Promise.withResolvers ??= () => {
-  const parts = {};
-  parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }));
-  return parts;
-};
 import('${LODESTAR_ON_HOST.modules}/node_modules/@chainsafe/lodestar/lib/index.js');
 `;
 

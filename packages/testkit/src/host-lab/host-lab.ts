@@ -144,8 +144,11 @@ export function hostsAvailable(): boolean {
   return false;
 }
 
-/** The running Node, when it is not part of the /usr that hosts share (their /usr/local is their own). */
+/**
+ * The running Node, when it is not part of the /usr that hosts share (their /usr/local is their own). It stays out of
+ * /usr/local/bin, where tests install releases.
+ */
 function nodeBind(): readonly Bind[] {
   const shared = process.execPath.startsWith('/usr/') && !process.execPath.startsWith('/usr/local/');
-  return shared ? [] : [{ source: process.execPath, target: '/usr/local/bin/node' }];
+  return shared ? [] : [{ source: process.execPath, target: '/usr/local/sbin/node' }];
 }

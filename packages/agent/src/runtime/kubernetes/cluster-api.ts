@@ -1,3 +1,4 @@
+import type { RequestOptions } from 'node:https';
 import {
   ApiException,
   AppsV1Api,
@@ -9,6 +10,7 @@ import {
   type V1Pod,
   type V1StatefulSet,
 } from '@kubernetes/client-node';
+import { Agent } from 'undici';
 import { describeError } from '../../errors/agent-error.ts';
 import { parseJson } from '../../host/record-file.ts';
 import { RuntimeError, RuntimeOutage } from '../contract/runtime-adapter.ts';
@@ -43,12 +45,12 @@ export class ClusterApi {
 
   constructor(config: KubeConfig, namespace: string) {
     this.namespace = namespace;
-    let pool: ReturnType<RequestContext['getDispatcher']>;
+    let pool: Agent | undefined;
     // The library sets no timeout, and would make a TLS handshake for each request.
     const applySecurityAuthentication = async (request: RequestContext): Promise<void> => {
       await config.applySecurityAuthentication(request);
-      pool ??= request.getDispatcher();
-      if (pool !== undefined) request.setDispatcher(pool);
+      pool ??= await poolFor(config);
+      request.setDispatcher(pool);
       request.setSignal(AbortSignal.timeout(REQUEST_MS));
     };
     const configuration = createConfiguration({
@@ -121,6 +123,14 @@ export class ClusterApi {
   #named(name: string): { name: string; namespace: string } {
     return { name, namespace: this.namespace };
   }
+}
+
+/** HTTP/1.1, where a timeout closes its connection. With HTTP/2, a dead one would fail every request for minutes. */
+async function poolFor(config: KubeConfig): Promise<Agent> {
+  const options: RequestOptions = {};
+  await config.applyToHTTPSOptions(options);
+  const { ca, cert, key, servername, rejectUnauthorized = true } = options;
+  return new Agent({ allowH2: false, connect: { ca, cert, key, servername, rejectUnauthorized } });
 }
 
 async function explained<T>(what: string, request: Promise<T>): Promise<T> {
