@@ -1,12 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer as createPlainServer } from 'node:http';
+import { createSecureServer } from 'node:http2';
 import { createServer, type RequestOptions, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { networkErrorText } from '@hoodcloud/domain/network/network-error';
 import { ForwardProxy } from '@hoodcloud/testkit/forward-proxy';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { proxiedFetch } from './proxied-fetch.ts';
 import { startRequest } from './proxied-request.ts';
 import { proxyFor } from './proxy-settings.ts';
@@ -80,6 +82,22 @@ describe('a request through a proxy', () => {
     proxy.answer = 'never';
     expect(await get('releases.test', { timeout: 20 })).toMatch(/the proxy .* did not answer/);
     expect(await get('releases.test', { signal: AbortSignal.timeout(20) })).toMatch(/aborted/);
+  });
+
+  it.each(['direct', 'proxied'])('by fetch stays on HTTP/1.1 when it is %s', async (route) => {
+    const both = createSecureServer({ key: pem, cert: pem, allowHTTP1: true }, (request, response) =>
+      response.end(request.httpVersion),
+    );
+    await once(both.listen(0, '127.0.0.1'), 'listening');
+    const trusted = getCACertificates();
+    setDefaultCACertificates([pem.slice(pem.indexOf('-----BEGIN CERTIFICATE'))]);
+    onTestFinished(() => {
+      setDefaultCACertificates(trusted);
+      both.close();
+    });
+    const [env, host] = route === 'direct' ? [{}, '127.0.0.1'] : [{ HTTPS_PROXY: proxy.url }, 'releases.test'];
+    const response = await proxiedFetch(env)(`https://${host}:${(both.address() as AddressInfo).port}/`);
+    expect(await response.text()).toBe('1.1');
   });
 
   it('by fetch is routed again at each redirect', async () => {
