@@ -19,6 +19,8 @@ const MANIFEST = {
     ...Object.fromEntries(PARTS.split(' ').map((name) => [`@lodestar/${name}`, VERSION])),
     // With two major versions of this package side by side, it cannot listen.
     '@multiformats/multiaddr': '12.5.1',
+    // Its own is too old for today's Python.
+    'node-gyp': '13.2.0',
   },
 };
 
