@@ -1,4 +1,4 @@
 ran:
   upgrade: between two builds of a test chain
-  on: 2026-12-27
+  on: 2027-01-08
 answers: comet
