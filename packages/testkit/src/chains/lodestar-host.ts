@@ -19,6 +19,9 @@ const SCRIPT_PATH = '/usr/local/lib/start.cjs';
 const SCRIPT = `Object.assign(process.env, { NODE_BACKEND: 'js', LODESTAR_PRESET: 'minimal' });
 // This release's beacon node may never finish its shutdown, and an upgrade kills no node.
 process.once('SIGTERM', () => setTimeout(() => process.kill(process.pid, 'SIGKILL'), 3000).unref());
+// Its native BLS module is not installed, so it gets the one in WebAssembly.
+const withoutNative = (name) => name === '@chainsafe/blst' ? '@chainsafe/bls/types' : name.replace('./blst-native/', './herumi/');
+require('node:module').registerHooks({ resolve: (name, context, next) => next(withoutNative(name), context) });
 import('${LODESTAR_ON_HOST.modules}/node_modules/@chainsafe/lodestar/lib/index.js');
 `;
 

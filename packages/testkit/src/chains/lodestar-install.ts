@@ -14,7 +14,8 @@ const PARTS =
 
 const MANIFEST = {
   private: true,
-  dependencies: { '@chainsafe/lodestar': VERSION },
+  // Its peer discovery imports lru-cache without declaring it.
+  dependencies: { '@chainsafe/lodestar': VERSION, 'lru-cache': '6.0.0' },
   overrides: {
     ...Object.fromEntries(PARTS.split(' ').map((name) => [`@lodestar/${name}`, VERSION])),
     // With two major versions of this package side by side, it cannot listen.
