@@ -51,7 +51,7 @@ const CASES: Readonly<Record<string, ProblemCase>> = {
     description: 'The resource does not exist.',
     code: 'node_not_found',
     detail: 'There is no node 5f0c8d1e-4f7b-4c56-9a68-0b5c0f8a9d11.',
-    when: ({ path }) => path,
+    when: ({ path, body }) => path || body,
   },
   '409': {
     name: 'Conflict',
@@ -95,7 +95,7 @@ const CASES: Readonly<Record<string, ProblemCase>> = {
     description: 'The request is well-formed but fails validation. `errors` lists each violation.',
     code: 'rules_broken',
     detail: 'The rollout breaks 1 rule.',
-    when: ({ mutation }) => mutation,
+    when: ({ mutation, path }) => mutation || path,
   },
   '429': {
     name: 'TooManyRequests',
