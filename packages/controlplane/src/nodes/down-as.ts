@@ -8,7 +8,7 @@ const IS_STOPPED = sql`exists (select from node_components own where own.node_id
 /**
  * The key of a validator that has never signed here is unknown, so any other validator of its chain counts for it. The
  * other need not be signing just now, because nobody does while a fork halts the chain. But `maintenance` hides that a
- * node is down, so such a node counts only if it was the last to sign.
+ * node is down, so such a node counts only if it was the last to sign. This reads the whole chain, so test it last.
  */
 const IS_COVERED = sql`exists (
   select from nodes other
@@ -43,8 +43,9 @@ const HAS_SUCCESSOR = sql`(n.last_heartbeat_at < now() - make_interval(secs => $
  * `DOWN_AS` leaves that case out, so that a budget counts the node until its check has ended.
  */
 export const IS_STANDBY = sql<boolean>`(((${DOWN_AS}) = 'standby'
-  or n.state = 'maintenance' and n.signing ->> 'signedAs' is not null and ${IS_COVERED}
-     and exists (select from node_components c where c.node_id = n.id and not c.active and ${IS_IN_CHECK})) is true)`;
+  or n.state = 'maintenance' and n.signing ->> 'signedAs' is not null
+     and exists (select from node_components c where c.node_id = n.id and not c.active and ${IS_IN_CHECK})
+     and ${IS_COVERED}) is true)`;
 
 /** The node `n` has signed, and is down or silent while another signs in its place. */
 export const IS_REPLACED = sql<boolean>`((n.signing ->> 'signedAs' is not null
