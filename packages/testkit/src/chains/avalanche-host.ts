@@ -12,6 +12,7 @@ const AVALANCHEGO: GoProgram = {
   buildSeconds: 240,
   versionArgument: '--version',
   needsCgo: true,
+  experiment: 'nojsonv2', // with the new JSON decoder, it panics on its own built-in files
 };
 
 /** A local network of one node. With a public IP set, it does not look for a router. */

@@ -20,6 +20,8 @@ export interface GoProgram {
   readonly versionArgument?: string;
   /** It links C code, so the build needs a C compiler. */
   readonly needsCgo?: true;
+  /** Its `GOEXPERIMENT`, if it does not run with the defaults of today's Go. */
+  readonly experiment?: string;
   /** Set for a program of this repository. Its releases differ only in their link flags. */
   readonly local?: { readonly dir: string; readonly linkFlags: (release: string) => readonly string[] };
 }
@@ -110,7 +112,7 @@ async function cachedName({ name, local }: GoProgram, release: string): Promise<
 }
 
 async function build(
-  { name, module, local, needsCgo }: GoProgram,
+  { name, module, local, needsCgo, experiment }: GoProgram,
   release: string,
   cacheDir: string,
   path: string,
@@ -127,6 +129,7 @@ async function build(
     ...process.env,
     GOBIN: bin,
     GOFLAGS: '-buildvcs=false',
+    ...(experiment && { GOEXPERIMENT: experiment }),
     ...(!local && { CGO_ENABLED: needsCgo ? '1' : '0' }),
   };
   const target = local ? module : `${module}@${release}`;
