@@ -134,6 +134,8 @@ describe.skipIf(!hostsAvailable())('the quorum guard on a live chain of four val
       const { id } = await latest();
       const { key } = await createApiKey(plane.db, { name: 'bold', createdBy: 'test', scopes: ['override'] });
       const boldHoodctl = new Hoodctl(live.programs.hoodctl, { url: plane.url, apiKey: key });
+      // The others say why they wait as soon as one is chosen, which may be before its attempt has begun.
+      await until('the first attempt', async () => (await mostInFlight(id)) > 0);
       expect(await mostInFlight(id)).toBe(1);
       expect(watcher.report).toMatchObject({ longestHaltMs: 0 });
       await boldHoodctl.does('rollout', 'override', id, `quorum/${CHAIN}`, '--reason', 'the chain may halt');
