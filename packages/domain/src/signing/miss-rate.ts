@@ -58,13 +58,18 @@ export function compareMisses(marks: string, usualShare: number): 'no_worse' | '
 }
 
 /** `missesOften` is false with fewer misses than this. */
-export const MANY_MISSES = 14;
+export const MANY_MISSES = 11;
+
+/** Chance seldom gives several misses in a row, so fewer of those show that something is wrong. */
+const SINGLE_MISS = /(?<!M)M(?!M)/g;
 
 /** Whether it still misses so many turns that it is unwell, whatever it did before. */
 export function missesOften(marks: string): boolean {
-  const exceeds = (window: number, limit: number): boolean => {
-    const { missed, outages } = missRate(marks.slice(-window));
+  const exceeds = (turns: string, limit: number): boolean => {
+    const { missed, outages } = missRate(turns);
     return outages >= OUTAGES && missed >= limit;
   };
-  return marks.slice(-15).includes(MARKS.missed) && (exceeds(40, MANY_MISSES) || exceeds(100, 25));
+  if (!marks.slice(-15).includes(MARKS.missed)) return false;
+  const recent = dueTurns(marks.slice(-40));
+  return exceeds(recent.replace(SINGLE_MISS, MARKS.signed), 8) || exceeds(recent, 14) || exceeds(marks.slice(-100), 25);
 }
