@@ -68,7 +68,9 @@ async function drill(): Promise<number> {
   if (kind !== 'named') for (const saved of historiesIn(folder)) judged(...saved);
   // Named scenarios are played again whatever their earlier results.
   const earlier = kind === 'named' ? results.all.length : 0;
-  const campaign = new Campaign(catalog, agenda, results.all.slice(earlier));
+  // Pairs stay covered after a fix, while calm runs and repeats must pass on this package.
+  const done = results.all.slice(earlier).filter((one) => explores || one.package === hash);
+  const campaign = new Campaign(catalog, agenda, done);
   for (const verdict of campaign.verdicts) show(verdict);
 
   const forkd = await loadForkd();

@@ -28,6 +28,12 @@ it('repeats what failed or is no longer expected to, and a fifth of the rest', (
   ]);
 });
 
+it('begins with what is not fixed, and then with the failure that was played longest ago', () => {
+  const [failed, passed] = [(name) => run(name, 'failed'), (name) => run(name, 'passed', 'new')];
+  const results = [...['a', 'b', 'c'].map(failed), ...['b', 'a'].map(passed), failed('d')];
+  expect(worthRepeating(results, [], '1')).toEqual(['c', 'd', 'b', 'a']);
+});
+
 it.each([
   [run('a', 'passed', 'new'), []],
   [run('a', 'failed as expected', 'new'), []],

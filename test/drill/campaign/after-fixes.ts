@@ -6,7 +6,10 @@ function scenariosOf(results: readonly Result[]): string[] {
   return [...new Set(results.map(({ scenario }) => scenario))];
 }
 
-/** The scenarios that failed, or showed a fault that is no longer expected, and a fifth of the others. */
+/**
+ * The scenarios that failed, or showed a fault that is no longer expected, and a fifth of the others. The next fix often
+ * cuts a repeat short, so it begins with the failures that are not fixed or were played longest ago.
+ */
 export function worthRepeating(
   results: readonly Result[],
   expected: readonly ExpectedFailure[],
@@ -16,7 +19,10 @@ export function worthRepeating(
     result === 'failed' || faults.some((fault) => !excuses(expected, scenario, fault));
   const failed = scenariosOf(results.filter(hasFailed));
   const others = scenariosOf(results.filter((one) => one.result !== 'did not count' && !failed.includes(one.scenario)));
-  return [...failed, ...shuffled(others, seed).slice(0, Math.ceil(others.length / 5))];
+  const lastRun = (name: string): number => results.findLastIndex(({ scenario }) => scenario === name);
+  const byAge = failed.toSorted((a, b) => lastRun(a) - lastRun(b));
+  const fifth = shuffled(others, seed).slice(0, Math.ceil(others.length / 5));
+  return [...new Set([...unfixed(results), ...byAge, ...fifth])];
 }
 
 /** The scenarios that still count as failed. A pass on the same package is only luck. */
