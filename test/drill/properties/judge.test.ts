@@ -149,6 +149,15 @@ const PLANTED = [
   ['wrong-metrics', said({ incidentsInMetrics: 1 })],
   ['false-success', undefined, command({ exitCode: 0, goal: { nodes: ['rpc'], state: { release: 'v1.0.2' } } })],
   ['false-failure', undefined, command({ exitCode: 3, goal: { nodes: [], state: {} } }), span('disturbed')],
+  [
+    'crash-unmentioned',
+    undefined,
+    {
+      ...command({ exitCode: 0, output: 'Completed.', goal: { nodes: ['rpc'], state: { release: 'v1.0.1' } } }),
+      releases: { 'v1.0.1': 'flaky' },
+    },
+    span('disturbed'),
+  ],
   ['false-completion', rollout({ version: 'v1.0.2' }), notified('rollout_completed')],
   ['no-page', rpc(DOWN), notified('rollout_completed'), notified('incident_opened')],
   ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],

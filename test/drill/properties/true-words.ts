@@ -169,6 +169,15 @@ export const trueWords: Property = {
         : failed.map(({ text, exitCode }) => [text, `"${text}" exited with ${exitCode} for no reason`]);
     },
   },
+  // A disturbance may take the place of the start that would have crashed.
+  'crash-unmentioned': {
+    seconds: 0,
+    find: (now) =>
+      now.deeds
+        .filter(({ exitCode, goal }) => exitCode === 0 && now.qualityOf(goal?.state.release ?? null) === 'flaky')
+        .filter(({ output }) => !now.was('disturbed') && !output?.includes('Warning for'))
+        .map(({ text }) => [text, `"${text}" exited with 0, and does not say that the release has crashed`]),
+  },
   'false-completion': {
     seconds: 0,
     find: (now) => {

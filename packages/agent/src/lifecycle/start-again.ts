@@ -15,15 +15,18 @@ const CHECK_MS = 24 * 3_600_000;
 
 /**
  * Starts the new release, and repeats that after a crash if the old one cannot run.
+ * @param onRepeat gets the error of the first start
  * @throws what `startService` throws
  */
 export async function startNewRelease(
   service: ManagedService,
   request: StartRequest,
   isOneWay: () => Promise<boolean>,
+  onRepeat: (error: string) => void,
 ): Promise<StartResult> {
   const result = await startService(service, request).catch(async (error: unknown) => {
     if (!isCrash(error) || !(await isOneWay())) throw error;
+    onRepeat(describeError(error).message);
     return startAgain(service, request, error);
   });
   if ((result === 'running' || result === 'activating') && service.canStayDown && (await isOneWay()))

@@ -29,6 +29,12 @@ describe('a release that exits at its start', () => {
     expect(host.process?.checksum).toBe(agent.target);
   });
 
+  it('is reported with its error although the next start has worked', async () => {
+    const [once, never] = [await exitsAtStart(1), await exitsAtStart(0)];
+    expect((await once.agent.send(UPGRADE, AT_FORK)).failedStart).toMatch(/panic: it crashed/);
+    expect((await never.agent.send(UPGRADE, AT_FORK)).failedStart).toBe('');
+  });
+
   it("is started again after a start that has met its service manager's own restart", async () => {
     const { agent, host } = await exitsAtStart(1);
     let starts = 0;

@@ -30,6 +30,14 @@ it('a completed rollout says how long its nodes stay watched', () => {
   expect(afterCheckText(nodes, later)).toBe('');
 });
 
+it('a completed rollout repeats a warning of its nodes', () => {
+  const warned = (node_name, warning) =>
+    rolloutNodeView({ node_name, status: 'succeeded', why: [reasonView('health_passed', warning && { warning })] });
+  const nodes = [warned('a'), warned('b', 'its first start failed'), warned('c', 'it was restarted once')];
+  expect(afterCheckText(nodes, new Date())).toBe(' Warning for b: its first start failed. See also c.');
+  expect(afterCheckText(nodes.slice(0, 2), new Date())).toBe(' Warning for b: its first start failed.');
+});
+
 it('a completed rollout whose rollback has yet to begin has no outcome', () => {
   const why = [{ code: 'rollback_by_operator', severity: 'warning', params: {}, sentence: '' } as const];
   expect(outcomeOf(rolloutView({ status: 'completed', why }))).toBeNull();

@@ -2,6 +2,7 @@ import type { ReasonView } from '@hoodcloud/contracts/common/fields';
 import type { RolloutNodeView } from '@hoodcloud/contracts/http/rollout-node-views';
 import type { RolloutDetail } from '@hoodcloud/contracts/http/rollout-views';
 import { missedText } from '@hoodcloud/contracts/http/signing-text';
+import { someNames } from '@hoodcloud/contracts/http/timed-fork-text';
 import { downtimeText } from '@hoodcloud/contracts/http/timeline-text';
 import { advisedControls } from '@hoodcloud/contracts/http/view-text';
 import type { RolloutDirection } from '@hoodcloud/domain/state/rollout-status';
@@ -68,8 +69,21 @@ function adviceOf(rollout: RolloutDetail, why: ReasonView | null): Omit<WatchEnd
   };
 }
 
-/** What follows "Completed.": how long the nodes stay watched. */
+/** What follows "Completed.": the warnings of its nodes, and how long they stay watched. */
 export function afterCheckText(nodes: readonly RolloutNodeView[], now: Date): string {
+  return warningText(nodes) + watchText(nodes, now);
+}
+
+function warningText(nodes: readonly RolloutNodeView[]): string {
+  const [first, ...others] = nodes.flatMap(({ node_name: name, why }) =>
+    why.flatMap(({ params: { warning } }) => (warning === undefined ? [] : { name, warning })),
+  );
+  if (first === undefined) return '';
+  const more = others.length === 0 ? '' : ` See also ${someNames(others.map(({ name }) => name))}.`;
+  return ` Warning for ${first.name}: ${first.warning}.${more}`;
+}
+
+function watchText(nodes: readonly RolloutNodeView[], now: Date): string {
   const until = nodes.reduce((last, node) => Math.max(last, Date.parse(node.watched_until ?? '') || 0), 0);
   const minutes = Math.ceil((until - now.getTime()) / 60_000);
   if (minutes <= 0) return '';

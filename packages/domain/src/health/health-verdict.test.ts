@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { messageOf } from '../reasons/reasons.ts';
 import { aChain } from '../testing/snapshot-builder.ts';
 import { newRestarts } from './failed-criteria.ts';
 import { DEFAULT_HEALTH_POLICY, evaluateHealth, type HealthInput, type HealthReading } from './health-verdict.ts';
@@ -205,7 +206,15 @@ describe('ten seconds of uptime', () => {
     expect(reported({ readings })).toBe('wait health_window not_stable_yet');
   });
 
-  test('so does a new process that the runtime did not count', () => {
+  test('a check that passes after a restart says so', () => {
+    const readings = minute((second) => (second >= 55 ? { restarts: 1, mainPid: 43, mainPidStartedAt: 8 } : {}));
+    const later = minute().map((one) => ({ ...readings.at(-1), receivedAt: one.receivedAt + 60_000 }));
+    const { reason } = evaluate({ readings: [...readings, ...later], now: END + 60_000 });
+    expect(messageOf(reason)).toMatch(/ Warning: it was restarted once during its health check\.$/);
+    expect(messageOf(evaluate({}).reason)).not.toContain('Warning');
+  });
+
+  test('a new process that the runtime did not count resets them too', () => {
     expect(reported({ readings: minute((second) => (second >= 55 ? { mainPidStartedAt: 8 } : {})) })).toBe(
       'wait health_window not_stable_yet',
     );

@@ -19,7 +19,7 @@ import {
 import { hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress, standstillMs } from './height-progress.ts';
-import { passReason } from './pass-reason.ts';
+import { passReason, withRestarts } from './pass-reason.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
 import { besideStoppedNode, readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
@@ -248,7 +248,7 @@ function bySigning(
   const outcome = { isHalted: progress?.kind === 'chain_halted', note: proof?.kind === 'signed' ? proof.note : null };
   return {
     kind: 'healthy',
-    reason: passReason(answered, last, input, outcome),
+    reason: withRestarts(passReason(answered, last, input, outcome), input),
     catchingUp: (syncing && baseline?.synced === true) || fallsBehind(answered, input)?.isFar === true,
   };
 }

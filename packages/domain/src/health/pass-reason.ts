@@ -1,7 +1,9 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { isSigningFault } from '../signing/signing-status.ts';
 import { growthTimes, STALL_TOLERANCE_MS } from './baseline.ts';
+import { restartsSinceStart } from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
+import { readingsOfCheck } from './stops-by-hand.ts';
 
 /**
  * What a passed check says. Only a node that passes every criterion is reported as healthy, and what could not be
@@ -40,6 +42,14 @@ export function passReason(
       detail: 'This component has no probe, so only its process and the rest of the node were checked.',
     }),
   });
+}
+
+/** A few restarts do not fail a check, but the release may crash again. */
+export function withRestarts(passed: Reason, input: HealthInput): Reason {
+  const restarts = restartsSinceStart(readingsOfCheck(input), input);
+  if (restarts === 0) return passed;
+  const warning = `it was restarted ${restarts === 1 ? 'once' : `${restarts} times`} during its health check`;
+  return reason(passed.code, { ...passed.params, warning });
 }
 
 function unprovenNote({ signing }: HealthReading, { baseline, policy }: HealthInput): string | null {

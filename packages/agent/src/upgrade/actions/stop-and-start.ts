@@ -26,7 +26,8 @@ export const startNode: UpgradeAction = {
     const request = { ...params, wanted: requireWantedChecksum(params) };
     // An unreadable checkpoint must not undo a good start.
     const isOneWay = async (): Promise<boolean> => (await params.isOneWay?.().catch(() => true)) === true;
-    const result = await startNewRelease(params.service, request, isOneWay);
+    const onRepeat = (failedStart: string): void => params.learn({ failedStart });
+    const result = await startNewRelease(params.service, request, isOneWay, onRepeat);
     params.learn({
       wasStarted: result !== 'left_down' || mayHaveRun,
       rewrittenConfigs: await rewrittenConfigs(params),

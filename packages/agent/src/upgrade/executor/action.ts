@@ -123,7 +123,9 @@ export interface ActionParams {
   readonly inDoubt: boolean;
   /** Keeps what an action learned in the attempt's record, written with the action's result. */
   readonly learn: (
-    learned: Partial<Pick<AttemptProgress, 'installedChecksum' | 'trialOutput' | 'wasStarted' | 'rewrittenConfigs'>>,
+    learned: Partial<
+      Pick<AttemptProgress, 'installedChecksum' | 'trialOutput' | 'wasStarted' | 'failedStart' | 'rewrittenConfigs'>
+    >,
   ) => void;
   /** Aborts at the action's timeout. */
   readonly signal: AbortSignal;

@@ -12,6 +12,8 @@ export interface AttemptProgress {
   trialOutput?: string;
   /** `start_node` has run the new release. */
   wasStarted?: boolean;
+  /** The error of its first start, if that was repeated. */
+  failedStart?: string;
   /** The keys and files that the node changed again at that start. */
   rewrittenConfigs?: string[];
   /** The reason for the undo; null while the attempt goes forward. */

@@ -35,7 +35,7 @@ export async function resultOf(
   now: number,
 ): Promise<CommandResult> {
   const status = await runtime.status().catch(unknownIfUnreadable);
-  const { failure, steps, trialOutput = '', rewrittenConfigs = [] } = record.progress;
+  const { failure, steps, trialOutput = '', failedStart = '', rewrittenConfigs = [] } = record.progress;
   return create(CommandResultSchema, {
     commandId: reported.commandId,
     attemptId: record.attemptId,
@@ -54,6 +54,7 @@ export async function resultOf(
       errorMessage: errorMessage ?? '',
     })),
     trialOutput,
+    failedStart,
     rewrittenConfigs,
     logTail: record.logTail,
     locallyUndoneAttemptId: record.undoes ?? '',

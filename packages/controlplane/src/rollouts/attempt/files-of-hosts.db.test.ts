@@ -150,6 +150,7 @@ it('an edit that was overwritten by policy is an event of the node', async () =>
 it.each([
   [{ trialOutput: 'v18.1.0\n' }, /passed\. Warning: the binary says that it is v18\.1\.0, not v/],
   [{ rewrittenConfigs: ['a.b in /app.toml'] }, /passed\. Warning: the node overwrote a\.b in \/app\.toml/],
+  [{ failedStart: 'it exited: panic.' }, /passed\. Warning: its first start failed \(it exited: panic\)\.$/],
   [{ trialOutput: 'HEAD-3f9a1c07\n' }, /passed\.$/],
 ])('a node that succeeds with %j says %s', async (result, said) => {
   const { ref } = await attempt({});

@@ -60,7 +60,7 @@ async function addWarnings(tx: Db, { rolloutId, refs }: Attempts, reasons: Map<s
   const commands = await findCommands(tx, refs, 'UPGRADE');
   for (const [nodeId, { code, params }] of reasons) {
     const result = resultOf(commands.get(nodeId) ?? null);
-    const warning = result && upgradeWarning(result, version);
+    const warning = [result && upgradeWarning(result, version), params.warning].filter(Boolean).join(', and ');
     if (warning) reasons.set(nodeId, reason(code, { ...params, warning }));
   }
 }

@@ -3093,6 +3093,13 @@ export declare type CommandResult = Message<"hoodcloud.agent.v1.CommandResult"> 
   rewrittenConfigs: string[];
 
   /**
+   * The error of a first start that failed and was repeated, because the old release cannot run.
+   *
+   * @generated from field: string failed_start = 21;
+   */
+  failedStart: string;
+
+  /**
    * For a rollback that an operator ran on the host: the attempt to before which it returns.
    *
    * @generated from field: string locally_undone_attempt_id = 60;
