@@ -8,6 +8,7 @@ import { SetupError } from '../bootstrap/setup-error.mjs';
 import { step } from '../bootstrap/step.mjs';
 import { buildDashboard } from './build-dashboard.mjs';
 import { fingerprint } from './fingerprint.mjs';
+import { lazyLibraries } from './lazy-libraries.mjs';
 import { NATIVE_NAME, temporalWorker } from './temporal-worker.mjs';
 
 const SOURCE = join(ROOT, 'packages/controlplane/src');
@@ -112,13 +113,19 @@ export async function writeControlPlane(folder, { entries, native }) {
   writeFileSync(join(folder, 'package.json'), manifest());
 }
 
-async function bundlePrograms(folder, entryPoints) {
+/**
+ * @param {string} folder
+ * @param {string[]} entryPoints
+ * @returns {Promise<void>}
+ */
+export async function bundlePrograms(folder, entryPoints) {
   await build({
     ...COMMON,
     entryPoints,
     entryNames: '[name]',
     // Split, so that each role loads only the code that it needs.
     splitting: true,
+    plugins: [...COMMON.plugins, lazyLibraries],
     outdir: folder,
     outExtension: { '.js': '.mjs' },
     format: 'esm',

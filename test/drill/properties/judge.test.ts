@@ -158,6 +158,7 @@ const PLANTED = [
     },
     span('disturbed'),
   ],
+  ['internal-error', undefined, command({ exitCode: 0, output: 'Not reachable (Agent is not a constructor).' })],
   ['false-completion', rollout({ version: 'v1.0.2' }), notified('rollout_completed')],
   ['no-page', rpc(DOWN), notified('rollout_completed'), notified('incident_opened')],
   ['no-page-for-two-signers', rpc({ loadedKey: 'AA' }), span('second-signer')],

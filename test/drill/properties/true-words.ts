@@ -10,6 +10,9 @@ import {
   whileHeard,
 } from './rule.ts';
 
+const INTERNAL_ERROR =
+  /.{0,60}(is not (a function|a constructor|defined|iterable)|Cannot read properties of|\[object Object\]|\bNaN\b).{0,60}/;
+
 const aboutNodes = (wrong: Parameters<typeof forEachNode>[1]) => whileHeard(forEachNode(NOTICE_SECONDS, wrong));
 
 /** The chain's profile allows a pause of a minute, so the time to notice a longer one cannot start with it. */
@@ -177,6 +180,14 @@ export const trueWords: Property = {
         .filter(({ exitCode, goal }) => exitCode === 0 && now.qualityOf(goal?.state.release ?? null) === 'flaky')
         .filter(({ output }) => !now.was('disturbed') && !output?.includes('Warning for'))
         .map(({ text }) => [text, `"${text}" exited with 0, and does not say that the release has crashed`]),
+  },
+  // The product turns many errors into a note and goes on, so a broken build can pass every other rule.
+  'internal-error': {
+    seconds: 0,
+    find: (now) =>
+      [...now.deeds.map(({ output = '' }) => output), ...(now.sample.said?.incidents ?? []).map((one) => one.summary)]
+        .flatMap((text) => INTERNAL_ERROR.exec(text)?.[0] ?? [])
+        .map((line) => [line, `the product shows an error of its own code: ${line}`]),
   },
   'false-completion': {
     seconds: 0,
