@@ -138,3 +138,17 @@ test('a standby regresses if it ignores the validator key that it was given, unl
   const withKey = (identity) => watch('iii', { baseline: { signing: { standing: 'inactive', keys: { identity } } } });
   expect([withKey('BB'), withKey('CC')]).toEqual(['regressed stopped_signing', 'well']);
 });
+
+test.each([
+  ['SSSSSSMMMM', 'regressed misses_more'],
+  ['SSSSSSSSSM', 'well'],
+])('a standby that takes over after its check, and then repeats %s, is %s', (round, verdict) => {
+  const readings = Array.from({ length: 7 }, (_, rounds) => {
+    const turns = `MMMMMMSS${round.repeat(rounds)}S`;
+    const [lastTurn, currentTurn] = [turns.length, turns.length + 1];
+    const signing = { status: 'signing', standing: 'active', unit: 'block', turns, lastTurn, currentTurn, error: null };
+    return { active: true, mainPid: 2, applicationHealth: 'ok', ready: null, signing, receivedAt: 10_000 * rounds };
+  });
+  const baseline = { signing: { standing: 'inactive', mustSign: false } };
+  expect(watch('......', { readings, baseline })).toBe(verdict);
+});

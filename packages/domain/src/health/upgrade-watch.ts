@@ -3,6 +3,7 @@ import { hasLostKeys, isSigningFault } from '../signing/signing-status.ts';
 import { newRestarts } from './failed-criteria.ts';
 import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
+import { withTakeover } from './takeover.ts';
 import { appliesOlderBlocks, missesMore, silencesValidator } from './worse-than-others.ts';
 
 /** How long a node is watched after its health check, unless its profile says otherwise. */
@@ -94,7 +95,9 @@ function bySymptoms(readings: readonly HealthReading[], input: WatchInput): Watc
     return [{ kind: hasLasted ? 'regressed' : 'doubtful', reason: why }];
   });
   const life = readings.filter(({ mainPid }) => mainPid === last.mainPid);
-  const misses = missesMore(life, input);
+  // A standby that has taken over since has no share of its own to compare with, so it is held to a usual one.
+  const baseline = input.baseline && withTakeover(input.baseline, last.signing ? { ...last.signing, turns: '' } : null);
+  const misses = missesMore(life, baseline ? { ...input, baseline } : input);
   if (misses?.isCertain) verdicts.push({ kind: 'regressed', reason: misses.reason });
   const silenced = input.isLatest && policy.kind !== 'fork' ? silencesValidator(life, input) : null;
   if (silenced) verdicts.push({ kind: silenced.isCertain ? 'regressed' : 'doubtful', reason: silenced.reason });

@@ -97,14 +97,17 @@ function syncOf(seen: NodeObservation): Condition {
     : falseBecause(reason('sync_stalled', { height }));
 }
 
-function signingOf({ name: node, signing }: NodeObservation): Condition | undefined {
+function signingOf({ name: node, signing, syncStatus }: NodeObservation): Condition | undefined {
   if (signing === null) return undefined;
   const { status, standing, turns, unit } = signing;
   const cause = signing.cause ?? 'no signature was read';
   if (status === 'jailed' || status === 'slashed') return falseBecause(reason('validator_jailed', { node, status }));
   if (status === 'not_signing') return falseBecause(reason('validator_not_signing', { node, cause }));
-  if (status === 'signing')
-    return missesOften(turns) ? falseBecause(reason('misses_often', { missed: missedOf(turns), unit })) : TRUE;
+  // A slow node closes in on its chain after each outage, which must not look like a recovery.
+  const isClosingIn = syncStatus === 'synced' && signing.currentTurn === null && !signing.error;
+  if ((status === 'signing' || (standing === 'active' && isClosingIn)) && missesOften(turns))
+    return falseBecause(reason('misses_often', { missed: missedOf(turns), unit }));
+  if (status === 'signing') return TRUE;
   return standing === 'active' ? unknownBecause(reason('signing_unknown', { node, cause })) : undefined;
 }
 

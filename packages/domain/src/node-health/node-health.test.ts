@@ -64,6 +64,17 @@ test.each([
   expect(judged(over)).toBe(state);
 });
 
+test.each([
+  ['closes in after one of its outages', 'misses_often', {}, {}],
+  ['says that it is syncing', 'signing_unknown', { syncStatus: 'syncing' }, {}],
+  ['cannot be read', 'signing_unknown', {}, { error: 'it does not answer' }],
+  ['sees no new blocks', 'signing_unknown', {}, { currentTurn: 41 }],
+])('a validator that misses often and %s has the reason %s', (_, code, over, more) => {
+  const closingIn = { status: 'unknown', standing: 'active', currentTurn: null, error: null };
+  const signing = { ...closingIn, turns: 'SSSSSSMMMM'.repeat(4), ...more };
+  expect(conditionsOf({ ...over, signing }).Signing.reason.code).toBe(code);
+});
+
 test.each(['maintenance', 'terminating', 'terminated', 'failed'] as const)(
   'a node in %s is left alone, silent or not',
   (state) => {

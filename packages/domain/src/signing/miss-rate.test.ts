@@ -21,6 +21,12 @@ test.each(['SSSSSSSMMM', 'SSSSSNMMMM'])(
   },
 );
 
+test('one that goes on missing at uneven intervals is not well in between', () => {
+  const marks = 'S'.repeat(60) + [7, 6, 6, 6, 8, 7, 5, 9, 8, 6].map((signed) => `${'S'.repeat(signed)}MMM`).join('');
+  const verdicts = [...marks].map((_, index) => missesOften(marks.slice(0, index + 1).slice(-100)));
+  expect(new Set(verdicts.slice(verdicts.indexOf(true)))).toEqual(new Set([true]));
+});
+
 test.each([
   ['a restart, its rollback and a retry', `${'S'.repeat(16)}${'MMMMSSSS'.repeat(3)}`],
   ['a restart and its rollback among single misses', 'SSMSSSMMMMMMSSSMSSSSMSSMMMMMMSSSMSSSSMSS'],

@@ -63,13 +63,24 @@ export const MANY_MISSES = 11;
 /** Chance seldom gives several misses in a row, so fewer of those show that something is wrong. */
 const SINGLE_MISS = /(?<!M)M(?!M)/g;
 
-/** Whether it still misses so many turns that it is unwell, whatever it did before. */
+const RECENT_TURNS = 40;
+
+/**
+ * Whether it still misses so many turns that it is unwell, whatever it did before. A share near the limit crosses it
+ * with every outage, so it is enough that one of the recent turns has reached it.
+ */
 export function missesOften(marks: string): boolean {
+  if (!marks.slice(-15).includes(MARKS.missed)) return false;
+  const isRecentMiss = (mark: string, index: number): boolean =>
+    mark === MARKS.missed && index >= marks.length - RECENT_TURNS;
+  return [...marks].some((mark, index) => isRecentMiss(mark, index) && hasMissedMany(marks.slice(0, index + 1)));
+}
+
+function hasMissedMany(marks: string): boolean {
   const exceeds = (turns: string, limit: number): boolean => {
     const { missed, outages } = missRate(turns);
     return outages >= OUTAGES && missed >= limit;
   };
-  if (!marks.slice(-15).includes(MARKS.missed)) return false;
-  const recent = dueTurns(marks.slice(-40));
+  const recent = dueTurns(marks.slice(-RECENT_TURNS));
   return exceeds(recent.replace(SINGLE_MISS, MARKS.signed), 8) || exceeds(recent, 14) || exceeds(marks.slice(-100), 25);
 }
