@@ -4,6 +4,8 @@ const BEHIND_BLOCKS = 8;
 /** Of the last twenty. A good restart costs fewer. */
 const MISSED_BLOCKS = 6;
 const CRASH_MEMORY_SECONDS = 75;
+/** A node that was down for longer has been started by a person or an agent, not by its restart policy. */
+const RESTART_SECONDS = 30;
 const HALT_SECONDS = 20;
 
 export interface Trouble {
@@ -23,6 +25,8 @@ interface Past {
   readonly restartedAt: number;
   /** When it was last seen without a process. */
   readonly downAt: number;
+  /** When it was last seen with one. */
+  readonly upAt: number;
   /** The chain's height at the first vote since this process began; null before that. */
   readonly firstVote: number | null;
   readonly wasCalledReady: boolean;
@@ -38,6 +42,7 @@ const NO_PAST: Past = {
   signedHeight: 0,
   restartedAt: Number.NEGATIVE_INFINITY,
   downAt: Number.NEGATIVE_INFINITY,
+  upAt: Number.NEGATIVE_INFINITY,
   firstVote: null,
   wasCalledReady: false,
   ranUnharmed: false,
@@ -138,7 +143,7 @@ export class Instant {
     const isSameRelease = (node.release ?? past.release) === past.release;
     const isUnharmed = said?.rollout?.unharmed?.includes(name) === true;
     const hasRestarted = node.release !== null && node.process !== past.process;
-    const mayHaveCrashed = hasRestarted && !this.is('rekeyed', name);
+    const mayHaveCrashed = hasRestarted && !this.is('rekeyed', name) && at - past.upAt < RESTART_SECONDS;
     return {
       process: node.release === null ? past.process : node.process,
       release: node.release ?? past.release,
@@ -147,6 +152,7 @@ export class Instant {
       signedHeight: Math.max(node.signedHeight ?? 0, past.signedHeight),
       restartedAt: !isSameRelease ? NO_PAST.restartedAt : mayHaveCrashed ? at : past.restartedAt,
       downAt: node.process === null ? at : past.downAt,
+      upAt: node.process === null ? past.upAt : at,
       firstVote: hasRestarted
         ? null
         : (past.firstVote ?? (this.sample.votes.endsWith('.') ? this.sample.height : null)),

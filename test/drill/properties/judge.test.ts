@@ -236,6 +236,13 @@ describe('the properties', () => {
     expect(faults.includes('called-healthy')).toBe(isCrash);
   });
 
+  it('take no start after a long stop for a crash', () => {
+    const restart = (sample) => rpc(sample.at < 60 ? DOWN : { process: '2' })(sample);
+    const isShownDown = (sample) => sample.at < 60 && shownAs({ state: 'down' })(sample);
+    const history = historyWith((sample) => [restart, isShownDown].map((change) => change(sample)), BAD);
+    expect(faultsOf(history)).not.toContain('called-healthy');
+  });
+
   it('find nothing in a healthy fleet, or in a short restart', () => {
     const restart = (sample) => rpc(sample.at < 30 ? DOWN : { process: '2' })(sample);
     for (const change of [undefined, restart])
