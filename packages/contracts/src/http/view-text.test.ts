@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { forkCountdownText, rolloutFacts, stagedText } from './view-text.ts';
+import { forkCountdownText, forkReadinessText, rolloutFacts, stagedText } from './view-text.ts';
 
 it.each([
   [{ activation: 'plan', fork: null }, /^The previous version cannot follow/],
@@ -24,4 +24,15 @@ it.each([
   ['failed', 'staged', null],
 ])('the staging of a node that is %s, last reported as %s, reads %s', (status, state, text) => {
   expect(stagedText({ status, online: true, staged: { state, goal: 'armed', error: null } })).toBe(text);
+});
+
+it.each([
+  ['has passed the height', { status: 'succeeded', height: 120 }, 'crossed'],
+  ['has no height to show', { status: 'succeeded', height: null }, 'crossed'],
+  ['got the release while it was stopped', { status: 'succeeded', height: 80 }, 'ready'],
+  ['died in its check and was replaced', { status: 'failed', height: 103 }, 'ready'],
+])('after a fork, a ready node that %s is called so', (_, node, word) => {
+  const nodes = [{ ready: true, stage: 'swapped', ...node }];
+  const fork = { phase: 'after', height: 100, nodes, readiness: { ready: 1, total: 1 } };
+  expect(forkReadinessText(fork)).toBe(`1 of 1 node ${word}`);
 });

@@ -121,9 +121,12 @@ export function besideFork(reasons: readonly ReasonView[], fork: ForkProgress | 
 }
 
 /** How many nodes are ready for what the fork needs of them now, e.g. `3 of 4 nodes ready`. */
-export function forkReadinessText({ phase, nodes, readiness: { ready, total } }: ForkProgress): string {
-  // A stopped standby is ready while it is only armed.
-  const hasStandby = nodes.some((node) => node.ready && node.stage === 'armed');
+export function forkReadinessText({ phase, height, nodes, readiness: { ready, total } }: ForkProgress): string {
+  // A stopped standby is ready while it is only armed, has the release on older data, or has failed and was replaced.
+  const isBefore = (reached: number | null): boolean => phase === 'after' && reached !== null && reached <= height;
+  const hasStandby = nodes.some(
+    (node) => node.ready && (node.stage === 'armed' || node.status === 'failed' || isBefore(node.height)),
+  );
   const word = hasStandby ? 'ready' : { before: 'ready', halted: 'swapped', after: 'crossed' }[phase];
   return `${ready.toLocaleString('en')} of ${total.toLocaleString('en')} ${total === 1 ? 'node' : 'nodes'} ${word}`;
 }
