@@ -1,7 +1,6 @@
 import { hasHalted } from '@hoodcloud/domain/fork/fork-position';
-import { baselineOf } from '@hoodcloud/domain/health/baseline';
+import { baselineOf, withTakeover } from '@hoodcloud/domain/health/baseline';
 import type { Baseline } from '@hoodcloud/domain/health/health-input';
-import { withTakeover } from '@hoodcloud/domain/health/takeover';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';

@@ -1,9 +1,9 @@
 import { missedShare } from '../signing/miss-rate.ts';
 import type { Signing } from '../signing/signing.ts';
 import { isRemoved, isValidator } from '../signing/signing-status.ts';
-import { MARKS, MISS_LIMIT, missedInARow, missesMost } from '../signing/turns.ts';
+import { MARKS, MISS_LIMIT, missedInARow, missesMost, turnsFrom } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
-import type { Baseline, HealthReading, SigningBaseline } from './health-input.ts';
+import type { Baseline, HealthInput, HealthReading, SigningBaseline } from './health-input.ts';
 
 /** This many of the last readings vote, so that one outlier does not set the baseline. */
 const VOTES = 3;
@@ -45,7 +45,11 @@ export function signingBaseline(reports: readonly Signing[]): SigningBaseline | 
   if (last === undefined) return null;
   const { unit, lastTurn, turns, standing, signedAs } = last;
   const isDue = standing === 'active' || (standing === 'slashed' && !isRemoved(last) && !turns.endsWith(MARKS.notDue));
-  const mustSign = isDue && missedInARow(turns) < 4 * MISS_LIMIT[unit];
+  // What a key had missed before a standby took it over does not excuse that node.
+  const idleUntil = reports.findLastIndex((one) => one.standing === 'inactive');
+  const takeover = idleUntil < 0 ? undefined : reports.slice(idleUntil + 1).find((one) => one.turns !== '');
+  const ownTurns = takeover ? turnsFrom(last, takeover.lastTurn + 1) : turns;
+  const mustSign = isDue && missedInARow(ownTurns) < 4 * MISS_LIMIT[unit];
   const keys = reports.findLast((one) => one.keys !== null)?.keys ?? (signedAs?.identity ? signedAs : null);
   return {
     unit,
@@ -58,6 +62,34 @@ export function signingBaseline(reports: readonly Signing[]): SigningBaseline | 
     wasSteady: mustSign && !missesMost(turns),
     missedShare: missedShare(turns),
   };
+}
+
+/**
+ * A standby may have taken over since its baseline, or may only since have caught up and learnt that its key is a
+ * validator's. It must then go on signing with that key.
+ * @param latest the last report with keys before the attempt stopped the node
+ */
+export function withTakeover(baseline: Baseline, latest: Signing | null): Baseline {
+  const before = baseline.signing?.standing;
+  if ((before !== 'inactive' && before !== null) || latest?.standing !== 'active') return baseline;
+  return { ...baseline, signing: signingBaseline([latest.signedAs ? latest : { ...latest, turns: '' }]) };
+}
+
+/** For a node that is first seen as a validator on its new release. What its key has missed until then does not excuse it. */
+export function withLateSigner(baseline: Baseline, first: Signing): Baseline {
+  const signing = signingBaseline([{ ...first, turns: '' }]);
+  return { ...baseline, signing: signing && { ...signing, isLate: true } };
+}
+
+/** A node that was stopped before it had caught up could not know that it is a validator. It must sign once it does. */
+export function withKnownStanding<Input extends HealthInput>(input: Input): Input {
+  const { baseline, readings } = input;
+  if (baseline?.signing?.standing !== null) return input;
+  const { keys } = baseline.signing;
+  const first = readings
+    .toSorted((a, b) => a.receivedAt - b.receivedAt)
+    .find(({ signing }) => signing?.standing === 'active' && (!keys || signing.keys?.identity === keys.identity));
+  return first?.signing ? { ...input, baseline: withLateSigner(baseline, first.signing) } : input;
 }
 
 /** A tie counts as true, because the stricter baseline is the safe one. */

@@ -1,7 +1,7 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { renderDuration } from '../time/duration-text.ts';
 import { isoTime } from '../time/iso-time.ts';
-import { growthTimes, STALL_TOLERANCE_MS } from './baseline.ts';
+import { growthTimes, STALL_TOLERANCE_MS, withKnownStanding } from './baseline.ts';
 import { isHalted } from './chain-height.ts';
 import { diagnose } from './diagnose.ts';
 import {
@@ -58,7 +58,7 @@ const STOPPED_MS = 60_000;
  * is undone, so symptoms fail it only where `responseTo` allows that.
  */
 export function evaluateHealth(whole: HealthInput): HealthVerdict {
-  const { input, stoppedSince } = sinceStopByHand(besideStoppedNode(whole));
+  const { input, stoppedSince } = sinceStopByHand(besideStoppedNode(withKnownStanding(whole)));
   if (stoppedSince !== null) {
     const reasons = [reason('stopped_in_check')];
     // It may have been started while the control plane was away.

@@ -259,6 +259,32 @@ describe('a standby that has the validator key later in its check', () => {
   });
 });
 
+describe('a standby that took over seconds before its upgrade', () => {
+  const standby = validator(notDue, { keys: { identity: 'BB', count: 1 }, standing: 'inactive' });
+  const since = (seconds, node) => ({ readingAt: (at) => (at < -seconds ? standby : node).readingAt(at) });
+  const takeovers = [
+    ['was still catching up', since(10, validator(notDue, { standing: null, turns: '', currentTurn: null }))],
+    ['had read only the blocks that the dead validator missed', since(10, validator(missing(-40)))],
+  ];
+
+  test.each(takeovers)('and %s must sign', (_, before) => {
+    expect(text(upgrade(validator(missing(-40, 3)), { before }))).toMatch(/^Health check passed\. It signs again/);
+    expect(outcome(upgrade(validator(missing(-40)), { before }))).toBe('failed stopped_signing');
+    const fourInTen = (turn) => (turn < 3 || turn % 10 < 4 ? 'M' : 'S');
+    expect(outcome(upgrade(validator(fourInTen), { before }))).toBe('failed misses_more');
+  });
+
+  test.each(takeovers)('and %s must keep its key', (_, before) => {
+    const after = validator(undefined, { keys: { identity: 'CC', count: 1 } });
+    expect(outcome(upgrade(after, { before }))).toMatch(/^failed keys_/);
+  });
+
+  test('need not sign if it had been failing to for minutes', () => {
+    const neverSigns = validator(missing(-200));
+    expect(upgrade(neverSigns, { before: since(60, neverSigns) }).verdict.kind).toBe('healthy');
+  });
+});
+
 describe('the share of missed blocks', () => {
   const twoInFive = (from) => (turn) => (turn >= from && (turn + 1000) % 5 < 2 ? 'M' : 'S');
   const byChance = async (seed, shareAt) => {

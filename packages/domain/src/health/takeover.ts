@@ -1,21 +1,11 @@
 import { type KeyHolder, signs } from '../guards/start-ban.ts';
-import type { Signing } from '../signing/signing.ts';
-import { signingBaseline } from './baseline.ts';
+import { signingBaseline, withLateSigner } from './baseline.ts';
 import type { Baseline, HealthInput } from './health-input.ts';
 import type { HealthVerdict } from './health-verdict.ts';
 import { readingsOfCheck } from './stops-by-hand.ts';
 
 /** The longest heartbeat interval. An older report of another node may be from before a failover. */
 const SAME_TIME_MS = 10_000;
-
-/**
- * A standby may have taken over since its baseline, and must then go on signing with the key that it got.
- * @param latest the last report with keys before the attempt stopped the node
- */
-export function withTakeover(baseline: Baseline, latest: Signing | null): Baseline {
-  const hasTakenOver = baseline.signing?.standing === 'inactive' && latest?.standing === 'active';
-  return hasTakenOver ? { ...baseline, signing: signingBaseline([latest]) } : baseline;
-}
 
 /** A key that a standby first shows in its health check. A person may have put it there while nobody was listening. */
 export interface GainedKey {
@@ -36,13 +26,7 @@ export function gainedKey(verdict: HealthVerdict, input: HealthInput): GainedKey
   const withKey = readings.filter(({ signing }) => signing?.keys?.identity === identity);
   const first = withKey.find(({ signing }) => signing?.standing) ?? withKey[0];
   if (!identity || !first?.signing) return null;
-  // What the key has missed until now does not excuse the node.
-  const signing = signingBaseline([{ ...first.signing, turns: '' }]);
-  return {
-    identity,
-    seenAt: first.receivedAt,
-    baseline: { ...baseline, signing: signing && { ...signing, isLate: true } },
-  };
+  return { identity, seenAt: first.receivedAt, baseline: withLateSigner(baseline, first.signing) };
 }
 
 /**

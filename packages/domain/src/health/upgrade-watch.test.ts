@@ -140,15 +140,16 @@ test('a standby regresses if it ignores the validator key that it was given, unl
 });
 
 test.each([
-  ['SSSSSSMMMM', 'regressed misses_more'],
-  ['SSSSSSSSSM', 'well'],
-])('a standby that takes over after its check, and then repeats %s, is %s', (round, verdict) => {
+  ['SSSSSSMMMM', 'regressed misses_more', 'inactive'],
+  ['SSSSSSMMMM', 'regressed misses_more', null],
+  ['SSSSSSSSSM', 'well', 'inactive'],
+])('a standby that first signs after its check, and then repeats %s, is %s (it was %s)', (round, verdict, standing) => {
   const readings = Array.from({ length: 7 }, (_, rounds) => {
     const turns = `MMMMMMSS${round.repeat(rounds)}S`;
     const [lastTurn, currentTurn] = [turns.length, turns.length + 1];
     const signing = { status: 'signing', standing: 'active', unit: 'block', turns, lastTurn, currentTurn, error: null };
     return { active: true, mainPid: 2, applicationHealth: 'ok', ready: null, signing, receivedAt: 10_000 * rounds };
   });
-  const baseline = { signing: { standing: 'inactive', mustSign: false } };
+  const baseline = { signing: { standing, mustSign: false } };
   expect(watch('......', { readings, baseline })).toBe(verdict);
 });

@@ -1,9 +1,9 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { hasLostKeys, isSigningFault } from '../signing/signing-status.ts';
+import { withKnownStanding, withTakeover } from './baseline.ts';
 import { newRestarts } from './failed-criteria.ts';
 import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
-import { withTakeover } from './takeover.ts';
 import { appliesOlderBlocks, missesMore, silencesValidator } from './worse-than-others.ts';
 
 /** How long a node is watched after its health check, unless its profile says otherwise. */
@@ -42,7 +42,7 @@ export type WatchVerdict =
 /** Whether a node that passed its health check is still as good as before its upgrade. One crash is enough. */
 export function watchUpgrade(input: WatchInput): WatchVerdict {
   const readings = input.readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
-  const sorted = { ...input, readings };
+  const sorted = withKnownStanding({ ...input, readings });
   const verdict = bySymptoms(readings, sorted);
   if (verdict.kind !== 'regressed') return verdict;
   const hasMoved = verdict.reason.code === 'stopped_signing' && wasGivenOtherKey(readings.at(-1));

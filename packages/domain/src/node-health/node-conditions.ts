@@ -99,16 +99,20 @@ function syncOf(seen: NodeObservation): Condition {
 
 function signingOf({ name: node, signing, syncStatus }: NodeObservation): Condition | undefined {
   if (signing === null) return undefined;
-  const { status, standing, turns, unit } = signing;
+  const { status, standing } = signing;
   const cause = signing.cause ?? 'no signature was read';
   if (status === 'jailed' || status === 'slashed') return falseBecause(reason('validator_jailed', { node, status }));
   if (status === 'not_signing') return falseBecause(reason('validator_not_signing', { node, cause }));
   // A slow node closes in on its chain after each outage, which must not look like a recovery.
   const isClosingIn = syncStatus === 'synced' && signing.currentTurn === null && !signing.error;
-  if ((status === 'signing' || (standing === 'active' && isClosingIn)) && missesOften(turns))
-    return falseBecause(reason('misses_often', { missed: missedOf(turns), unit }));
-  if (status === 'signing') return TRUE;
-  return standing === 'active' ? unknownBecause(reason('signing_unknown', { node, cause })) : undefined;
+  if (status === 'signing') return frequentMisses(signing) ?? TRUE;
+  if (standing !== 'active') return undefined;
+  return (isClosingIn && frequentMisses(signing)) || unknownBecause(reason('signing_unknown', { node, cause }));
+}
+
+/** The `Signing` condition of a validator that misses often; null for any other. */
+export function frequentMisses({ turns, unit }: Signing): Condition | null {
+  return missesOften(turns) ? falseBecause(reason('misses_often', { missed: missedOf(turns), unit })) : null;
 }
 
 /** Why the node is not known to be well: its first false condition, or else its first unknown one. Null if it is well. */
