@@ -1,6 +1,6 @@
 import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { alertOf } from '@hoodcloud/domain/node-health/node-alerts';
-import { missesForLackOfBlocks, problemOf } from '@hoodcloud/domain/node-health/node-conditions';
+import { frequentMisses, missesForLackOfBlocks, problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -62,11 +62,13 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
 /** @param cutOff the validators that get no blocks. The page of one stands for the nodes that are stuck where it is */
 function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutOff: readonly Suspect[]): Finding[] {
   const { id, name, conditions } = node;
-  const alert = alertOf(conditions);
+  // Each of its longer outages puts such a validator in doubt, and must not begin the wait for this incident again.
+  const misses = isInDoubt(node) && node.signing ? frequentMisses(node.signing) : null;
+  const alert = alertOf(misses ? { ...conditions, Signing: misses } : conditions);
   const isChanging = node.inMaintenance || node.isRestarting;
   if ((isChanging || node.isSwapDue) && alert?.when === 'runtime_unreadable')
     return [waitingUpgrade(db, node, alert.reason)];
-  const hasOtherIncident = isInDoubt(node) || node.hasUpgradePage || haltedChains.has(node.chain);
+  const hasOtherIncident = (isInDoubt(node) && !misses) || node.hasUpgradePage || haltedChains.has(node.chain);
   const isPlanned = isChanging || node.downAs === 'standby';
   if (alert === null || hasOtherIncident || isPlanned) return [];
   // A node that has never answered is being set up.
@@ -81,7 +83,7 @@ function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutO
       dedupeKey: `node_unhealthy:${id}:${severity}`,
       summary: `${name} is not healthy. ${messageOf(alert.reason)} See hoodctl node show ${name}.`,
       reason: alert.reason,
-      lastsMs: alert.lastsMs,
+      lastsMs: misses ? Number.POSITIVE_INFINITY : alert.lastsMs,
       isExcused: alert.when === 'sync_stalled' && cutOff.some(isBeside),
       isAccepted: async (resolved) => !(await wasHealthySince(db, resolved)),
     },

@@ -210,6 +210,38 @@ it.each([
   expect(await pages(node, 0)).toEqual([]);
 });
 
+it('a validator whose outages are each too short for a page gets one for their number', async () => {
+  const node = await aNode(signs('S'));
+  const loop = conditionIncidents(
+    fixture.services,
+    new ChainEvaluators(async () => chainHealth(), fixture.services.log),
+  );
+  const rounds = 'SSSSSSMMMMM'.repeat(4);
+  for (const [ago, turns] of [
+    [45, `${rounds}SS`],
+    [30, rounds],
+    [25, `${rounds}SS`],
+    [5, rounds],
+    [0, `${rounds}SS`],
+  ]) {
+    await node.report(signs(`${'S'.repeat(20)}${turns}`.replace('MMMMM', 'MMMSS')));
+    await loop.run(new Date(Date.now() - ago * 1000));
+  }
+  const open = await fixture.db.selectFrom('incidents').selectAll().where('status', '=', 'open').execute();
+  expect(open).toMatchObject([{ category: 'node_unhealthy', summary: expect.stringContaining('of its last') }]);
+});
+
+it('a page names the upgrade of the node itself, although that rollout has gone on to a sentry', async () => {
+  const [node, sentry] = [await aNode(signs('S')), await aNode()];
+  await sentry.set({ node_type: 'sentry' });
+  const rollout = await insertRollout(fixture.db, { chain_profile_id: chain });
+  const done = { status: 'succeeded', attempt_count: 1 };
+  await insertRolloutNode(fixture.db, rollout, node.nodeId, { ...done, ended_at: new Date(Date.now() - 60_000) });
+  await insertRolloutNode(fixture.db, rollout, sentry.nodeId, { ...done, ended_at: new Date() });
+  await node.report(signs('SSMMMMM'));
+  expect(await pages(node, 20)).toMatchObject([{ summary: expect.stringContaining(`reached ${node.name}.`) }]);
+});
+
 it('a node is not healthy right after a second crash, but pages nobody yet', async () => {
   const node = await aNode();
   expect((await node.report({ restarts: 1 })).state).toBe('healthy');

@@ -14,12 +14,14 @@ const SPREADING: readonly NewIncident['category'][] = ['validator_not_signing', 
 
 /**
  * A sentence about the last change within an hour before the trouble: of the node itself or a sentry, or else of its
- * chain. The release before a fork has to halt for it, so only a fork's own rollout is named there.
+ * chain. If one rollout has changed both, the node is named. The release before a fork has to halt for it, so only a
+ * fork's own rollout is named there.
  */
 export async function rolloutBefore(
   db: Db,
   { nodeId = null, chain, lastsMs = 0, category, isLocal = !SPREADING.includes(category) }: Trouble,
 ): Promise<string | undefined> {
+  const isClose = sql`(n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true`;
   const { rows } = await sql<{ id: string; version: string; node: string }>`
     select o.id, o.target_version as version, n.name as node
       from rollouts o join rollout_nodes rn on rn.rollout_id = o.id join nodes n on n.id = rn.node_id
@@ -33,8 +35,7 @@ export async function rolloutBefore(
               where n.chain_profile_id = o.chain_profile_id and (n.id = ${nodeId} or ${nodeId === null}) and ${HAS_HALTED}))
        and (rn.attempt_count > 0 or rn.stage_state = 'activated')
        and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
-     order by (n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true desc, rn.ended_at desc limit 1`.execute(
-    db,
-  );
+     order by ${isClose} desc, max(coalesce(rn.ended_at, now())) over (partition by o.id, ${isClose}) desc,
+              (n.id = ${nodeId}) is true desc, rn.ended_at desc limit 1`.execute(db);
   return rows[0] && `Shortly before, rollout ${rows[0].id} (${rows[0].version}) reached ${rows[0].node}.`;
 }
