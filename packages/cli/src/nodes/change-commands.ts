@@ -71,7 +71,7 @@ async function move(io: CommandIo, [given = '']: readonly string[], flags: MoveF
   io.answerVerbatim(created, ({ command }) => `${command}\n`);
   io.remark(
     io.localTimes(
-      `\nCopy the keys and the signing state of ${given} to the new host, start the node, and run this line there before ${created.expires_at}.`,
+      `\nCopy the keys and the signing state of ${given} to the new host, start the node, and run this line there before ${created.expires_at}.\nIf a standby has taken over its key, do not copy that key: two nodes that sign with it are slashed.`,
     ),
   );
 }
