@@ -15,6 +15,7 @@ const BEFORE_FORK = ['stopped_before_fork', 'fork_not_crossed'] as const;
 const NOT_NEEDED: readonly string[] = [
   ...BEFORE_FORK,
   'already_at_target',
+  'node_removed',
   'node_type_mismatch',
   'binary_missing',
   'release_replaced',
@@ -27,7 +28,6 @@ const SKIP_LABELS: Readonly<Record<string, string>> = {
   node_ineligible: 'in an ineligible state',
   node_observe_only: 'read-only',
   node_pending_approval: 'waiting for approval',
-  node_removed: 'removed',
   node_quarantined: 'quarantined',
   node_pinned: 'pinned',
   runtime_mismatch: 'with another runtime',
