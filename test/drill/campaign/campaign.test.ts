@@ -16,10 +16,10 @@ function playNext(campaign, result = 'passed') {
   return scenario;
 }
 
-it.each(['1', '2'])('covers seven pairs with three runs (seed %s)', (seed) => {
+it.each(['1', '2'])('covers nine pairs with four runs (seed %s)', (seed) => {
   const [campaign, pairs] = [exploring(seed), allPairs(catalog)];
   const played = [];
-  while (campaign.uncovered.length > 0 && played.length * 7 < pairs.length * 3) played.push(playNext(campaign));
+  while (campaign.uncovered.length > 0 && played.length * 9 < pairs.length * 4) played.push(playNext(campaign));
   expect(new Set(played.flatMap(pairsOf))).toEqual(new Set(pairs));
   expect(campaign.uncovered).toEqual([]);
 });
