@@ -8,19 +8,23 @@ export const disturbance: Disturbance = {
   hits: ['key'],
   patchOnly: true,
   circumstances: [],
+  // By then the rollout exists, and waits for the standby or is about to.
+  seconds: 45,
   async begin(run) {
     const standby = run.fleet.host('standby');
-    const end = run.declare('impaired', 'standby');
-    await cutFromPeers(standby);
-    await failOver(run, run.fleet.runtime.failAndDisable);
-    await run.wait(12); // for its heartbeats with the key
-    // A rollout that stops before it must not leave it cut off.
-    const healed = run
-      .sees(240, ({ nodes }) => nodes.standby?.release !== FIRST.Release)
-      .then(() => standby.heal())
-      .then(end);
-    // The end of a run rejects it, perhaps before anybody waits for it.
-    void Promise.allSettled([healed]);
-    return () => healed;
+    await run.must('hoodctl', 'node', 'hold', 'standby', '--reason', 'a failover', '--for', '1h');
+    return async () => {
+      const end = run.declare('impaired', 'standby');
+      await cutFromPeers(standby);
+      await failOver(run, run.fleet.runtime.failAndDisable);
+      await run.wait(6); // for a heartbeat with the key
+      await run.must('hoodctl', 'node', 'release', 'standby');
+      // A bad release may have stopped the rollout at another node.
+      await run.sees(30, ({ said, nodes }) => {
+        return said?.nodes.standby?.state === 'maintenance' || nodes.standby?.release !== FIRST.Release;
+      });
+      await standby.heal();
+      end();
+    };
   },
 };
