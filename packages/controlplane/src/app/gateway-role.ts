@@ -36,7 +36,7 @@ export async function startGatewayRole(parts: ProcessParts): Promise<RunningRole
     ...(config.sharedDownloads && { sharedDownloads: { privateOrigins: config.sources.privateOrigins } }),
     checksumSeen: async (nodeId, binaryName, runningChecksum) => {
       const component = { nodeId, binaryName, runningChecksum, installedChecksum: null };
-      await nameRunningComponent(db, { chains, manifests }, component);
+      return (await nameRunningComponent(db, { chains, manifests }, component)) !== undefined;
     },
   });
   const unwatch =

@@ -167,7 +167,8 @@ export class ConnectSession {
     const { checksumSeen, log } = this.#parts;
     for (const { binaryName, runningChecksum } of this.#checksums.news(components)) {
       try {
-        await checksumSeen(this.#node.nodeId, binaryName, runningChecksum);
+        // An attempt that fails or is refused may record no version, although the node has changed.
+        if (!(await checksumSeen(this.#node.nodeId, binaryName, runningChecksum))) this.#checksums.forget(binaryName);
       } catch (error) {
         // The version is shown as unknown, which is no reason to close the stream.
         log.warn(

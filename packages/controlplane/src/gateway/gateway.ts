@@ -202,7 +202,7 @@ function assemble(options: GatewayOptions): GatewayParts {
     }),
     progress: new ProgressBuffer(db, log, () => delivery.afterBacklog()),
     answers: commandAnswers(db, log),
-    checksumSeen: options.checksumSeen ?? (() => Promise.resolve()),
+    checksumSeen: options.checksumSeen ?? (() => Promise.resolve(true)),
     heartbeatIntervalMs: options.heartbeatIntervalMs ?? 5_000,
   };
 }

@@ -15,15 +15,18 @@ import type { Gateway } from './gateway.ts';
 let fixture: GatewayFixture;
 let gateway: Gateway;
 const named: string[] = [];
+/** How many calls leave the version undecided. */
+let putOff = 0;
 beforeAll(async () => {
   fixture = await GatewayFixture.create();
   gateway = await fixture.gateway({
     chainHealth: () => Promise.resolve(chainHealth()),
-    checksumSeen: async (_, binaryName, checksum) => void named.push(`${binaryName} ${checksum}`),
+    checksumSeen: async (_, binaryName, checksum) => named.push(`${binaryName} ${checksum}`) > putOff,
   });
 });
 beforeEach(() => {
   named.length = 0;
+  putOff = 0;
 });
 afterAll(() => fixture.dispose());
 
@@ -294,6 +297,16 @@ describe('the running version is identified when it is first seen', () => {
     for (const runningChecksum of [one, one, '', two, two]) agent.heartbeat(componentReport({ runningChecksum }));
     await stored(nodeId, 5);
     expect(named).toEqual([`cometbft ${one}`, `cometbft ${two}`]);
+  });
+
+  it('and again until that is no longer put off, as it is in maintenance', async () => {
+    putOff = 2;
+    const { nodeId, credential } = await fixture.joinedNode();
+    const report = componentReport({ runningChecksum: checksumOf('1') });
+    const agent = await fixture.agent(gateway.address, credential, { components: [report] });
+    for (let beat = 0; beat < 5; beat++) agent.heartbeat(report);
+    await stored(nodeId, 5);
+    expect(named).toHaveLength(3);
   });
 });
 

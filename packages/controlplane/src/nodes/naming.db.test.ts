@@ -139,7 +139,8 @@ describe('nameRunningComponent', () => {
       .set({ state: 'maintenance', maintenance_owner: nodeId })
       .where('id', '=', nodeId)
       .execute();
-    expect(await name(NEW)).toBe('v1.0.0');
+    expect(await name(NEW), 'it must be asked again').toBeUndefined();
+    expect(await name(OLD)).toBe('v1.0.0');
   });
 
   it('adds no second event for the same heartbeat', async () => {

@@ -36,20 +36,21 @@ interface NamedVersion {
  * Identifies the running version by its checksum, from the chain profile, manifests and earlier rollouts, so that a new
  * node has a version before its first rollout. An unknown checksum is stored without a version until an operator
  * records one. Nodes in maintenance are skipped, because their rollout records the version.
- * @returns the component's version, or null if it is unknown
+ * @returns the component's version; null if it is unknown, and undefined while its rollout has yet to record it
  */
 export async function nameRunningComponent(
   db: Db,
   sources: VersionSources,
   component: RunningComponent,
-): Promise<string | null> {
+): Promise<string | null | undefined> {
   const known = await stateOf(db, component);
   if (!known) return null;
   const unchanged =
     known.installed_checksum === component.runningChecksum || known.binary_checksum === component.runningChecksum;
   // A version that a host discovered gives way to one from the chain's files, which also have its URL.
   const isSettled = unchanged && known.binary_version !== null && known.version_source !== 'discovery';
-  if (known.node_state === 'maintenance' || isSettled) return known.binary_version;
+  if (isSettled) return known.binary_version;
+  if (known.node_state === 'maintenance') return unchanged ? known.binary_version : undefined;
   const named = await findVersion(db, sources, known.chain_profile_id, component);
   if (!named && unchanged) return known.binary_version;
   // What the binary says of itself outweighs a manifest, which may name the wrong file.

@@ -15,8 +15,11 @@ const MOST_WAITING = 50_000;
 /** Splits per flush: enough to isolate a few bad heartbeats among thousands, but bounded if all are rejected. */
 const MOST_SPLITS = 32;
 
-/** Called when a stream reports a new running checksum for a component, so that its version can be identified. */
-export type ChecksumSeen = (nodeId: string, binaryName: string, runningChecksum: string) => Promise<void>;
+/**
+ * Called when a stream reports a new running checksum for a component, so that its version can be identified.
+ * @returns false to be called again with the next heartbeat
+ */
+export type ChecksumSeen = (nodeId: string, binaryName: string, runningChecksum: string) => Promise<boolean>;
 
 export interface HeartbeatBufferOptions {
   readonly db: Database;
@@ -130,5 +133,10 @@ export class ChecksumWatch {
       this.#seen.set(binaryName, runningChecksum);
       return true;
     });
+  }
+
+  /** Makes the component's next checksum news again. */
+  forget(binaryName: string): void {
+    this.#seen.delete(binaryName);
   }
 }
