@@ -1,16 +1,20 @@
 import type { HealthInput } from '@hoodcloud/domain/health/health-input';
 import type { HealthVerdict } from '@hoodcloud/domain/health/health-verdict';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
+import { isAbandoned } from '@hoodcloud/domain/rollout/decide/check-controls';
 import { isEndedRollout } from '@hoodcloud/domain/state/rollout-status';
 import type { Database, Db } from '../db/database.ts';
 import { finishCheck, noteStalled } from '../health-checks/check-results.ts';
 import { resolveIncidentOf } from '../incidents/incident-service.ts';
-import { openIncident } from '../incidents/open-incident.ts';
+import { openIncident, restateIncident } from '../incidents/open-incident.ts';
 import { completeActivity, wakeRollout } from '../temporal/temporal-outbox.ts';
 import type { OpenValidation } from './open-validations.ts';
 import { kindOf } from './validation-input.ts';
 
 const ACTOR = 'system:health-validation';
+const CONTINUES = 'The node was left as it is, and the check continues.';
+const HAS_ENDED =
+  'The node was left as it is. Its rollout has finished, so the check ends. Read its log, then resolve this incident or roll out a fix.';
 
 type Stall = Extract<HealthVerdict, { kind: 'stalled' }>;
 type Trouble = Omit<Stall, 'kind'>;
@@ -63,6 +67,8 @@ export async function endValidation(
         'failed its health check',
         'A rollback does not remove keys: check them now.',
       );
+    } else if (isAbandoned(reasons) && validation.stalledAt !== null) {
+      await withdrawChoices(tx, validation);
     } else if (verdict.kind === 'failed' && showsLife(input) && !isAboutSigning(reasons) && !worksWorse(reasons)) {
       await openStalled(tx, validation, { reasons }, 'ran the new version but did not pass its health check in time');
     }
@@ -111,10 +117,23 @@ function askOperator(tx: Db, validation: OpenValidation, stall: Stall): Promise<
             : `wait, ${accept}, roll it back (rollback) or leave it as it is (cancel)`,
         ];
   // A finished rollout takes no answer, so its check ends here.
-  const advice = isEndedRollout(validation.rolloutStatus)
-    ? 'The node was left as it is. Its rollout has finished, so the check ends. Read its log, then resolve this incident or roll out a fix.'
-    : `The node was left as it is, and the check continues. Read its log, then ${choices}.`;
+  const advice = isEndedRollout(validation.rolloutStatus) ? HAS_ENDED : `${CONTINUES} Read its log, then ${choices}.`;
   return openStalled(tx, validation, stall, what, advice);
+}
+
+/** The incident of a stall outlasts its check, whose choices are gone. */
+async function withdrawChoices(tx: Db, validation: OpenValidation): Promise<void> {
+  const open = await tx
+    .selectFrom('incidents')
+    .select(['id', 'summary', 'details'])
+    .where('dedupe_key', 'in', [incidentKey(validation, false), incidentKey(validation, true)])
+    .where('status', '<>', 'resolved')
+    .execute();
+  for (const { id, summary, details } of open) {
+    const [trouble, choices] = summary.split(CONTINUES);
+    if (choices)
+      await restateIncident(tx, id, { summary: trouble + HAS_ENDED, details: details as Record<string, unknown> });
+  }
 }
 
 /** Whether the wait has elapsed and the process is still running: stuck, not crashed (spec "upgrade_stalled"). */

@@ -38,6 +38,29 @@ it.each([
   ]);
 });
 
+it('a stalled check that is canceled leaves one incident, which no longer says that the check continues', async () => {
+  const { db, services } = fixture;
+  const node = await fixture.node({ state: 'healthy' });
+  const { rollout_id } = await fixture.validationRow(await fixture.validation(node.nodeId));
+  const fork = { activation: 'plan', stage: true, start_at_height: 10, strategy: 'all_at_once' };
+  await db
+    .updateTable('rollouts')
+    .set({ ...fork, status: 'running' })
+    .where('id', '=', rollout_id)
+    .execute();
+  await fixture.beats(node, 5, 60, (at) => ({ judged: { application_health: 'critical', height: at } }));
+  const checks = healthValidation(services, new ChainEvaluators(async () => chainHealth(), services.log));
+  const incidents = () => db.selectFrom('incidents').selectAll().where('node_id', '=', node.nodeId).execute();
+  await checks.run(fixture.at(61));
+  const [stall] = await incidents();
+  expect(stall).toMatchObject({ severity: 'critical', summary: expect.stringContaining('the check continues') });
+
+  await db.insertInto('rollout_controls').values({ rollout_id, kind: 'cancel', actor: 'ann' }).execute();
+  await checks.run(fixture.at(62));
+  const summary = expect.not.stringMatching(/check continues|rollout force/);
+  expect(await incidents()).toMatchObject([{ id: stall.id, status: 'open', summary }]);
+});
+
 it.each([
   ['succeeded', 'resolved'],
   ['failed', 'open'],
