@@ -211,6 +211,7 @@ describe('ten seconds of uptime', () => {
     const later = minute().map((one) => ({ ...readings.at(-1), receivedAt: one.receivedAt + 60_000 }));
     const { reason } = evaluate({ readings: [...readings, ...later], now: END + 60_000 });
     expect(messageOf(reason)).toMatch(/ Warning: it was restarted once during its health check\.$/);
+    expect(messageOf(evaluate({ readings }).reasons[0]), 'while it waits').toContain('restarted once');
     expect(messageOf(evaluate({}).reason)).not.toContain('Warning');
   });
 

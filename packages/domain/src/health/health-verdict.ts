@@ -146,7 +146,7 @@ function afterStart(
   const windowEnd = waitEndsAt(readings, answered, input);
   const open = doubts(readings, input);
   if (now < windowEnd) {
-    const watching = reason('health_window', { until: isoTime(windowEnd) });
+    const watching = withRestarts(reason('health_window', { until: isoTime(windowEnd) }), input);
     return { kind: 'wait', reasons: [watching, ...open], until: windowEnd };
   }
   const last = answered.at(-1);

@@ -45,11 +45,11 @@ export function passReason(
 }
 
 /** A few restarts do not fail a check, but the release may crash again. */
-export function withRestarts(passed: Reason, input: HealthInput): Reason {
+export function withRestarts(said: Reason, input: HealthInput): Reason {
   const restarts = restartsSinceStart(readingsOfCheck(input), input);
-  if (restarts === 0) return passed;
+  if (restarts === 0) return said;
   const warning = `it was restarted ${restarts === 1 ? 'once' : `${restarts} times`} during its health check`;
-  return reason(passed.code, { ...passed.params, warning });
+  return reason(said.code, { ...said.params, warning });
 }
 
 function unprovenNote({ signing }: HealthReading, { baseline, policy }: HealthInput): string | null {
