@@ -3,7 +3,7 @@ import { ROLLOUT_CONTROLS } from '../state/rollout-control.ts';
 import { checkFirstStep, checkWorld } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';
 import { askAndObey, runAll } from './settle.ts';
-import { aChain, aNode } from './snapshot-builder.ts';
+import { aChain } from './snapshot-builder.ts';
 
 const at = fc.nat({ max: 100_000 });
 const well = fc.integer({ min: 0, max: 3 }).map((die) => die > 0);
@@ -55,7 +55,7 @@ function some<Item>(
 function setHosts(world: RolloutWorld, what: Extract<Step, { do: 'host' }>): void {
   const { online, busy, state } = what;
   for (const { nodeId } of some(world.rows, what)) {
-    world.fleet.set(nodeId, aNode(nodeId, { online, state, busyWithRolloutId: busy ? 'r0' : null }));
+    world.setNode(nodeId, { online, state, busyWithRolloutId: busy ? 'r0' : null });
     world.report(nodeId, state !== 'syncing');
   }
 }

@@ -76,6 +76,12 @@ export class RolloutWorld {
     return index === undefined ? undefined : this.rows[index];
   }
 
+  /** Makes a node healthy, apart from `facts`. It keeps its type. */
+  setNode(nodeId: string, facts: Partial<FleetNodeFacts> = {}): void {
+    const nodeType = this.fleet.get(nodeId)?.nodeType;
+    this.fleet.set(nodeId, aNode(nodeId, { ...(nodeType && { nodeType }), ...facts }));
+  }
+
   snapshot(): RolloutSnapshot {
     const { rollout, rows: nodes, controls, chain, fleet } = this;
     return {

@@ -1,7 +1,7 @@
 import type { RolloutDecision } from '../rollout/snapshot/rollout-decision.ts';
 import { checkDecision, checkFirstStep, checkWorld } from './rollout-invariants.ts';
 import type { RolloutWorld } from './rollout-world.ts';
-import { aChain, aNode } from './snapshot-builder.ts';
+import { aChain } from './snapshot-builder.ts';
 
 /** More decisions than a rollout needs to finish, unless it loops. */
 const MOST_ANSWERS_PER_NODE = 40;
@@ -49,7 +49,7 @@ function settleOnce(world: RolloutWorld): boolean {
 /** Makes the hosts and the chain healthy, and starts the rollout if it has not started. */
 export function allIsWell(world: RolloutWorld): void {
   world.chain = aChain();
-  for (const { nodeId } of world.rows) world.fleet.set(nodeId, aNode(nodeId));
+  for (const { nodeId } of world.rows) world.setNode(nodeId);
   world.order('start');
 }
 

@@ -4,6 +4,7 @@ import { roomInWave } from '../batching/wave.ts';
 import { wantsAttempt } from '../snapshot/decision-context.ts';
 import type { RolloutSnapshot } from '../snapshot/rollout-snapshot.ts';
 import { STRATEGIES } from '../strategy/strategies.ts';
+import { isSettling } from './decide-rollback.ts';
 import { currentBatch } from './decide-upgrade.ts';
 import { waitsForAttempts } from './silent-attempts.ts';
 
@@ -11,9 +12,9 @@ import { waitsForAttempts } from './silent-attempts.ts';
 export type FleetlessSnapshot = Pick<RolloutSnapshot, 'rollout' | 'nodes' | 'controls'>;
 
 /**
- * Ids of the nodes whose fleet data `decideNext` may read: the current batch, retries, nodes to roll back, canaries,
- * nodes that a cancel or a rollback waits for, and all pending nodes of a rollout that stages. A snapshot with only these
- * nodes gives the same decision, so a rollout of ten thousand nodes need not load them all for each decision.
+ * Ids of the nodes whose fleet data `decideNext` may read: the current batch, retries, nodes to roll back or just back,
+ * canaries, nodes that a cancel or a rollback waits for, and all pending nodes of a rollout that stages. A snapshot with
+ * only these nodes gives the same decision, so a rollout of ten thousand nodes need not load them all for each decision.
  * @param now epoch milliseconds, the same value that the decision uses
  */
 export function askedNodes(snapshot: FleetlessSnapshot, now: number): ReadonlySet<string> {
@@ -27,6 +28,7 @@ export function askedNodes(snapshot: FleetlessSnapshot, now: number): ReadonlySe
     if (rollout.stage && row.status === 'pending') return true;
     if (watchesAttempts && isInFlight(row.status)) return true;
     if (hasCanaries && row.batchIndex === 0) return true;
+    if (rollout.direction === 'rollback' && isSettling(row, now)) return true;
     if (!wantsAttempt(row)) return false;
     // An outstanding offer counts as starting, whatever its batch.
     return row.status !== 'pending' || row.batchIndex === batch || row.offeredAt !== null;

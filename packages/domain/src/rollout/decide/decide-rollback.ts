@@ -48,6 +48,11 @@ function failurePause({ snapshot: { nodes }, controls: { rollback, resume, force
 /** A budget counts a sentry as away for some heartbeats after its check, and the next one must not lose its turn for that. */
 const SETTLING_MS = 30_000;
 
+/** Whether `decideRollback` may still wait because of this row, if its node is a sentry. */
+export function isSettling({ status, endedAt }: RolloutNodeFacts, now: number): boolean {
+  return status === 'rolled_back' && endedAt !== null && now < endedAt + SETTLING_MS;
+}
+
 function lastSentryBackAt({ snapshot: { nodes, fleet } }: DecisionContext): number {
   const back = nodes.filter((row) => row.status === 'rolled_back' && goesFirst(fleet.get(row.nodeId)));
   return back.reduce((last, { endedAt }) => Math.max(last, endedAt ?? last), Number.NEGATIVE_INFINITY);

@@ -15,6 +15,7 @@ const RUNS = Number(process.env.HOODCLOUD_SIMULATION_RUNS ?? (process.env.HOODCL
 
 const aWorld = fc.record({
   nodes: fc.integer({ min: 1, max: 9 }),
+  sentries: fc.nat({ max: 3 }),
   strategy: fc.constantFrom(...ROLLOUT_STRATEGIES),
   migrationType: fc.constantFrom(...MIGRATION_TYPES),
   batchSize: fc.integer({ min: 1, max: 4 }),
@@ -32,8 +33,9 @@ type World = typeof aWorld extends fc.Arbitrary<infer Value> ? Value : never;
 const aStep = randomStep(1);
 
 function simulate(spec: World, steps: readonly Step[]): RolloutWorld {
-  const { nodes, ...rollout } = spec;
+  const { nodes, sentries, ...rollout } = spec;
   const world = aPendingWorld(nodes, rollout);
+  for (const { nodeId } of world.rows.slice(0, sentries)) world.setNode(nodeId, { nodeType: 'sentry' });
   for (const what of steps) take(world, what);
   settle(world);
   return world;
@@ -53,6 +55,17 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test('a rollback waits for a sentry that is held for a moment after another is back', () => {
+  const world = aPendingWorld(3, { strategy: 'rolling', batchSize: 1 });
+  for (const nodeId of ['n0', 'n1']) world.setNode(nodeId, { nodeType: 'sentry' });
+  settle(world);
+  world.now += 1;
+  expect(world.order('rollback')).toBe(true);
+  while (world.row('n0').status !== 'rolled_back') take(world, { do: 'round', well: true });
+  world.setNode('n1', { busyWithRolloutId: 'r0' });
+  expect(world.askKnowingOnlyTheAsked()).toMatchObject({ kind: 'wait' });
+});
 
 test(
   'the simulation reaches every final status, so that a pass is meaningful',
