@@ -2,6 +2,7 @@ import { isRecovering } from '@hoodcloud/domain/node/silence';
 import { alertOf } from '@hoodcloud/domain/node-health/node-alerts';
 import { frequentMisses, missesForLackOfBlocks, problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { messageOf, type Reason } from '@hoodcloud/domain/reasons/reasons';
+import { hasJustMissed } from '@hoodcloud/domain/signing/miss-rate';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
 import type { Reconciler, Services } from '../feature/feature.ts';
@@ -73,6 +74,8 @@ function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutO
   if (alert === null || hasOtherIncident || isPlanned) return [];
   // A node that has never answered is being set up.
   const severity = node.height === null ? 'warning' : alert.severity;
+  // The misses of a release that has been undone are still among its last turns.
+  const mayHaveRecovered = alert.when === 'misses_often' && node.signing !== null && !hasJustMissed(node.signing);
   const isBeside = ({ chain, height }: Suspect): boolean =>
     chain === node.chain && Math.abs((height ?? 0) - (node.height ?? 0)) <= 1;
   return [
@@ -83,7 +86,8 @@ function nodeFinding(db: Db, node: Suspect, { haltedChains }: Surroundings, cutO
       dedupeKey: `node_unhealthy:${id}:${severity}`,
       summary: `${name} is not healthy. ${messageOf(alert.reason)} See hoodctl node show ${name}.`,
       reason: alert.reason,
-      lastsMs: misses ? Number.POSITIVE_INFINITY : alert.lastsMs,
+      lastsMs: alert.lastsMs,
+      isPutOff: isInDoubt(node) || mayHaveRecovered,
       isExcused: alert.when === 'sync_stalled' && cutOff.some(isBeside),
       isAccepted: async (resolved) => !(await wasHealthySince(db, resolved)),
     },

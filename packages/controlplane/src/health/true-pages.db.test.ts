@@ -231,6 +231,16 @@ it('a validator whose outages are each too short for a page gets one for their n
   expect(open).toMatchObject([{ category: 'node_unhealthy', summary: expect.stringContaining('of its last') }]);
 });
 
+it('a validator that has stopped missing blocks, as after an undo, pages only if it misses another', async () => {
+  const recovered = `${'MMSSS'.repeat(10)}SSS`;
+  const node = await aNode(signs(recovered));
+  expect(await pages(node, 60)).toEqual([]);
+  await node.report(signs(`${recovered}MS`));
+  expect(await pages(node, 60)).toMatchObject([{ category: 'node_unhealthy' }]);
+  await node.report(signs(`${recovered}MSSSSSSS`));
+  expect(await pages(node, 60)).toMatchObject([{ category: 'node_unhealthy' }]);
+});
+
 it('a page names the upgrade of the node itself, although that rollout has gone on to a sentry', async () => {
   const [node, sentry] = [await aNode(signs('S')), await aNode()];
   await sentry.set({ node_type: 'sentry' });

@@ -13,6 +13,8 @@ export interface Finding extends Omit<NewIncident, 'actor'> {
   readonly lastsMs?: number;
   /** It keeps its incident open, but opens none, as while a rollout is changing the node. */
   readonly isExcused?: boolean;
+  /** It opens no incident now, but its time goes on counting, which that of an excused finding does not. */
+  readonly isPutOff?: boolean;
   /** Findings with the same cause get one incident between them: that of the first which is due. One that `saysMore` always gets its own. */
   readonly cause?: { readonly key: string; readonly since: Date; readonly saysMore?: boolean };
   /** No change of another node can have caused it. */
@@ -100,7 +102,8 @@ export class LastingIncidents {
   ): Promise<Finding[]> {
     this.#foundSince = new Map(findings.map(({ dedupeKey: key }) => [key, this.#foundSince.get(key) ?? now]));
     const lasting = findings.filter(
-      ({ dedupeKey: key, lastsMs = 0 }) => !open.has(key) && now - (this.#foundSince.get(key) ?? now) >= lastsMs,
+      ({ dedupeKey: key, lastsMs = 0, isPutOff }) =>
+        !open.has(key) && !isPutOff && now - (this.#foundSince.get(key) ?? now) >= lastsMs,
     );
     const accepted = await this.accepted(db, lasting);
     const reported = new Set(

@@ -1,4 +1,4 @@
-import { isSigned, MARKS, TURNS_KEPT } from './turns.ts';
+import { isSigned, MARKS, readTurns, TURNS_KEPT, type Turns } from './turns.ts';
 
 /** How often a validator misses. Its longest outage is left out, because one restart or pause is not a rate. */
 export interface MissRate {
@@ -74,6 +74,11 @@ export function missesOften(marks: string): boolean {
   const isRecentMiss = (mark: string, index: number): boolean =>
     mark === MARKS.missed && index >= marks.length - RECENT_TURNS;
   return [...marks].some((mark, index) => isRecentMiss(mark, index) && hasMissedMany(marks.slice(0, index + 1)));
+}
+
+/** With blocks of up to 6 s, this is false half a minute after a validator has recovered. */
+export function hasJustMissed({ turns }: Pick<Turns, 'turns'>): boolean {
+  return readTurns(turns).slice(-5).includes(MARKS.missed);
 }
 
 function hasMissedMany(marks: string): boolean {
