@@ -153,7 +153,11 @@ const PLANTED = [
     'crash-unmentioned',
     undefined,
     {
-      ...command({ exitCode: 0, output: 'Completed.', goal: { nodes: ['rpc'], state: { release: 'v1.0.1' } } }),
+      ...command({
+        exitCode: 0,
+        output: 'Completed. Warning for rpc: the node overwrote app.toml.',
+        goal: { nodes: ['rpc'], state: { release: 'v1.0.1' } },
+      }),
       releases: { 'v1.0.1': 'flaky' },
     },
     span('disturbed'),

@@ -10,6 +10,7 @@ import {
   whileHeard,
 } from './rule.ts';
 
+const CRASH_WARNING = /Warning for .*(start failed|restarted)/;
 const INTERNAL_ERROR =
   /.{0,60}(is not (a function|a constructor|defined|iterable)|Cannot read properties of|\[object Object\]|\bNaN\b).{0,60}/;
 
@@ -178,7 +179,7 @@ export const trueWords: Property = {
     find: (now) =>
       now.deeds
         .filter(({ exitCode, goal }) => exitCode === 0 && now.qualityOf(goal?.state.release ?? null) === 'flaky')
-        .filter(({ output }) => !now.was('disturbed') && !output?.includes('Warning for'))
+        .filter(({ output }) => !now.was('disturbed') && !CRASH_WARNING.test(output ?? ''))
         .map(({ text }) => [text, `"${text}" exited with 0, and does not say that the release has crashed`]),
   },
   // The product turns many errors into a note and goes on, so a broken build can pass every other rule.
