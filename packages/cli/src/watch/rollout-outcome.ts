@@ -105,7 +105,8 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
   const isPartial = counted.length < stopped.length || counted.some(({ at_least }) => at_least);
   // The last node's count arrives a few seconds after the rollout's end.
   if (isPartial && count === 0) return `${time} Missed ${unit}s are not counted yet; see hoodctl rollout nodes.`;
-  return `${time} Missed in total: ${missedText({ unit, count, at_least: isPartial })}.`;
+  // What a validator misses while one of its sentries restarts is in nobody's count.
+  return `${time} Missed during the validators' own restarts: ${missedText({ unit, count, at_least: isPartial })}.`;
 }
 
 /** A node that was not restored may still be down, and one that was not measured may have been down the longest. */
