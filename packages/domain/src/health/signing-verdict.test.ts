@@ -309,6 +309,16 @@ describe('the share of missed blocks', () => {
     },
   );
 
+  test.each([0, 1, 2, 3])('fails a release whose first outage begins %d blocks after its first answer', (first) => {
+    const inBursts = validator((turn) => (turn >= first && (turn - first) % 10 < 5 ? 'M' : 'S'));
+    expect(outcome(upgrade(inBursts, { policy: { waitMs: 10_000 } }))).toBe('failed misses_more');
+  });
+
+  test('does not prolong the check for an outage that began with the restart', () => {
+    const checked = upgrade(validator(missing(-2, 5)), { policy: { waitMs: 10_000 } });
+    expect([outcome(checked), checked.at < 20]).toEqual(['healthy health_passed', true]);
+  });
+
   test.each([100, 400])('fails that release although the chain halts for %s s before it is clear', (seconds) => {
     const { readingAt } = validator(twoInFive(0));
     const after = { readingAt: (at) => readingAt(Math.min(at, 40) + Math.max(0, at - 40 - seconds)) };

@@ -1,7 +1,7 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { compareMisses, missedOf, missedShare } from '../signing/miss-rate.ts';
 import { hasLostKeys } from '../signing/signing-status.ts';
-import { type Turns, turnsFrom } from '../signing/turns.ts';
+import { missedInARow, type Turns, turnsFrom } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
 import { REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
 import type { Bystander, HealthInput, HealthReading } from './health-input.ts';
@@ -24,16 +24,21 @@ export interface Suspicion {
 export function missesMore(answered: readonly HealthReading[], input: HealthInput): Suspicion | null {
   const before = input.baseline?.signing;
   const now = answered.at(-1)?.signing;
-  const atHead = answered.find((one) => one.signing?.status === 'signing' && !isCatchingUp(one))?.signing?.currentTurn;
-  if (!before?.mustSign || before.missedShare === undefined || !now?.turns || atHead == null) return null;
-  const marks = turnsFrom(now, atHead + 1).replace(/^M+/, '');
+  const atHead = answered.find((one) => one.signing?.status === 'signing' && !isCatchingUp(one))?.signing;
+  if (!before?.mustSign || before.missedShare === undefined || !now?.turns || atHead?.currentTurn == null) return null;
+  const sinceHead = turnsFrom(now, atHead.currentTurn + 1);
+  const marks = sinceHead.replace(/^M+/, '');
   const riseOf = ({ turns }: Turns): number =>
     missedShare(turns.slice(-marks.length)) - missedShare(turns.slice(0, -marks.length));
   const rise = medianOf((input.bystanders ?? []).map(({ signing }) => riseOf(signing))) ?? 0;
-  const verdict = compareMisses(marks, Math.min(1, before.missedShare + Math.max(0, rise)));
+  const usualShare = Math.min(1, before.missedShare + Math.max(0, rise));
+  const isCertain = compareMisses(marks, usualShare) === 'worse';
+  // An outage that follows a signature may be the restart's or the release's. It proves nothing, but is a reason to wait.
+  const seen = isCertain || missedInARow(atHead.turns) > 0 ? marks : sinceHead;
+  const isUnclear = [marks, seen].some((turns) => compareMisses(turns, usualShare) !== 'no_worse');
   // Epochs are too long to wait for more of them.
-  if (verdict === 'no_worse' || (verdict === 'unclear' && now.unit !== 'block')) return null;
-  return { reason: reason('misses_more', { missed: missedOf(marks), unit: now.unit }), isCertain: verdict === 'worse' };
+  if (!isCertain && !(isUnclear && now.unit === 'block')) return null;
+  return { reason: reason('misses_more', { missed: missedOf(seen), unit: now.unit }), isCertain };
 }
 
 /** A lag is worth waiting for from here on. */
