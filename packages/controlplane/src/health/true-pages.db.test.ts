@@ -252,6 +252,18 @@ it('a page names the upgrade of the node itself, although that rollout has gone 
   expect(await pages(node, 20)).toMatchObject([{ summary: expect.stringContaining(`reached ${node.name}.`) }]);
 });
 
+it.each([{ status: 'rolled_back' }, { status: 'failed', upgrade_phase: 'ROLLED_BACK' }])(
+  'a page says that the release which it names is gone from a node that is $status',
+  async (end) => {
+    const node = await aNode(signs('S'));
+    const rollout = await insertRollout(fixture.db, { chain_profile_id: chain });
+    await insertRolloutNode(fixture.db, rollout, node.nodeId, { ...end, attempt_count: 1, ended_at: new Date() });
+    await node.report(signs('SSMMMMM'));
+    const [{ summary }] = await pages(node, 20);
+    expect(summary).toContain(`reached ${node.name} and was rolled back there.`);
+  },
+);
+
 it('a node is not healthy right after a second crash, but pages nobody yet', async () => {
   const node = await aNode();
   expect((await node.report({ restarts: 1 })).state).toBe('healthy');

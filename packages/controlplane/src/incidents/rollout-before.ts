@@ -22,8 +22,9 @@ export async function rolloutBefore(
   { nodeId = null, chain, lastsMs = 0, category, isLocal = !SPREADING.includes(category) }: Trouble,
 ): Promise<string | undefined> {
   const isClose = sql`(n.id = ${nodeId} or n.node_type = ${SENTRY} and ${nodeId !== null}) is true`;
-  const { rows } = await sql<{ id: string; version: string; node: string }>`
-    select o.id, o.target_version as version, n.name as node
+  const { rows } = await sql<{ id: string; version: string; node: string; isUndone: boolean }>`
+    select o.id, o.target_version as version, n.name as node,
+           (rn.status = 'rolled_back' or rn.status = 'failed' and rn.upgrade_phase = 'ROLLED_BACK') is true as "isUndone"
       from rollouts o join rollout_nodes rn on rn.rollout_id = o.id join nodes n on n.id = rn.node_id
      where o.chain_profile_id = coalesce(${chain ?? null}, (select chain_profile_id from nodes where id = ${nodeId}))
        and coalesce(o.ended_at, now()) > now() - interval '1 hour'
@@ -37,5 +38,7 @@ export async function rolloutBefore(
        and coalesce(rn.ended_at, now()) > now() - interval '1 hour'
      order by ${isClose} desc, max(coalesce(rn.ended_at, now())) over (partition by o.id, ${isClose}) desc,
               (n.id = ${nodeId}) is true desc, rn.ended_at desc limit 1`.execute(db);
-  return rows[0] && `Shortly before, rollout ${rows[0].id} (${rows[0].version}) reached ${rows[0].node}.`;
+  if (!rows[0]) return undefined;
+  const { id, version, node, isUndone } = rows[0];
+  return `Shortly before, rollout ${id} (${version}) reached ${node}${isUndone ? ' and was rolled back there' : ''}.`;
 }
