@@ -48,7 +48,7 @@ it('totals what the attempts cost, unless a node may still be down', () => {
   const undone = rolloutNodeView({ status: 'rolled_back', downtime_ms: 4200, missed });
   const done = rolloutNodeView({ status: 'succeeded', downtime_ms: 700, missed });
   expect(costText([done, undone])).toBe(
-    "Longest time from stop to process start: 4.2 s. Missed during the validators' own restarts: 4 blocks.",
+    'Longest time from stop to process start: 4.2 s. Missed while the validators themselves were being changed: 4 blocks.',
   );
   expect(costText([{ ...undone, status: 'failed', upgrade_phase: 'ROLLED_BACK' }])).toContain('restored release');
   expect(costText([done, { ...undone, missed: null }])).toContain('at least 2');

@@ -106,7 +106,7 @@ export function costText(nodes: readonly RolloutNodeView[]): string {
   // The last node's count arrives a few seconds after the rollout's end.
   if (isPartial && count === 0) return `${time} Missed ${unit}s are not counted yet; see hoodctl rollout nodes.`;
   // What a validator misses while one of its sentries restarts is in nobody's count.
-  return `${time} Missed during the validators' own restarts: ${missedText({ unit, count, at_least: isPartial })}.`;
+  return `${time} Missed while the validators themselves were being changed: ${missedText({ unit, count, at_least: isPartial })}.`;
 }
 
 /** A node that was not restored may still be down, and one that was not measured may have been down the longest. */
