@@ -241,6 +241,26 @@ it('a validator that has stopped missing blocks, as after an undo, pages only if
   expect(await pages(node, 60)).toMatchObject([{ category: 'node_unhealthy' }]);
 });
 
+it.each([
+  ['signs its first block', 'SMMMMMMS', []],
+  ['misses that block too', 'SMMMMMMM', [{ category: 'validator_not_signing' }]],
+])('a validator that has caught up after a restart, and then %s', async (_, turns, expected) => {
+  const node = await aNode(signs('S'));
+  await node.report(signs('S', { currentTurn: undefined }));
+  for (const missed of ['SMMMMM', 'SMMMMMM']) {
+    await node.report(signs(missed));
+    expect(await pages(node, 20)).toEqual([]);
+  }
+  await node.report(signs(turns));
+  expect(await pages(node, 20)).toMatchObject(expected);
+});
+
+it('a validator that gets no turn after it has caught up still pages', async () => {
+  const node = await aNode(signs('S'));
+  for (const report of [signs('S', { currentTurn: undefined }), signs('SMMMMM')]) await node.report(report);
+  expect(await pages(node, 130)).toMatchObject([{ category: 'validator_not_signing' }]);
+});
+
 it('a page names the upgrade of the node itself, although that rollout has gone on to a sentry', async () => {
   const [node, sentry] = [await aNode(signs('S')), await aNode()];
   await sentry.set({ node_type: 'sentry' });

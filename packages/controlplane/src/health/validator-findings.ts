@@ -2,7 +2,7 @@ import { someNames } from '@hoodcloud/contracts/http/timed-fork-text';
 import { isUnaccountedFor, likelySigner } from '@hoodcloud/domain/guards/start-ban';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import type { Signing } from '@hoodcloud/domain/signing/signing';
-import { hasLostKeys, isCutOff, missingKey } from '@hoodcloud/domain/signing/signing-status';
+import { hasLostKeys, isCutOff, isJustBack, missingKey } from '@hoodcloud/domain/signing/signing-status';
 import { turnCount } from '@hoodcloud/domain/signing/turns';
 import type { Db } from '../db/database.ts';
 import { type Finding, type LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
@@ -197,7 +197,8 @@ function findingOf(validator: Validator, around: Surroundings, rivals: Rivals): 
 function timingOf(validator: Validator, { haltedChains }: Surroundings): Pick<Finding, 'lastsMs' | 'isExcused'> {
   const { signing, signedAt, conditions, inMaintenance, isRestarting, chain } = validator;
   if (inMaintenance) return { lastsMs: CUT_OFF_IN_CHECK_MS, isExcused: !isCutOff(signing) };
-  if (conditions.Signing?.status === 'false') return { lastsMs: isRestarting ? UNKNOWN_MS : NOT_SIGNING_MS };
+  if (conditions.Signing?.status === 'false')
+    return { lastsMs: isRestarting || isJustBack(signing) ? UNKNOWN_MS : NOT_SIGNING_MS };
   const usual = signing.unit === 'epoch' ? UNKNOWN_EPOCHS_MS : UNKNOWN_MS;
   const isExcused = haltedChains.has(chain) && conditions.Healthy.status !== 'unknown';
   return { lastsMs: signedAt === null ? NEVER_SIGNED_MS : usual, isExcused };

@@ -2,10 +2,16 @@ import type { Signing, SigningFacts, SigningStatus } from './signing.ts';
 import { isSigned, MARKS, MISS_LIMIT, missedInARow, missesMost, readTurns, TURNS_KEPT, turnCount } from './turns.ts';
 
 const GETS_NO_BLOCKS = 'it gets no new blocks';
+const CATCHING_UP = 'it is catching up';
 
 /** Whether a validator runs while its chain goes on without it. */
 export function isCutOff(signing: Pick<Signing, 'cause'> | null): boolean {
   return signing?.cause?.startsWith(GETS_NO_BLOCKS) ?? false;
+}
+
+/** Whether it has caught up and has had no turn since, so that all its misses are from before. */
+export function isJustBack(signing: Signing): boolean {
+  return signing.firstTurn !== undefined && signing.standing === 'active' && !isCutOff(signing);
 }
 
 /** What the rest of the heartbeat says about the validator's node. */
@@ -29,8 +35,10 @@ export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Si
   const hasSameKeys = !facts.keys || facts.keys.identity === (previous?.keys ?? previous?.signedAs)?.identity;
   // The standing of a wrong key must not outlast its process, or a validator that is down would pass for an inactive one.
   const earlier = !facts.keys && previous && hasLostKeys(previous) ? 'active' : previous?.standing;
+  const firstTurn = firstTurnOf(facts, previous);
   const known = {
     ...facts,
+    ...(firstTurn !== undefined && { firstTurn }),
     standing: facts.standing ?? (hasSameKeys ? earlier : null) ?? null,
     signedAs: keysOwed(facts, previous?.signedAs ?? null),
   };
@@ -40,6 +48,13 @@ export function judgeSigning(facts: SigningFacts, node: SignerNode, previous: Si
   const missing = status === 'signing' && keyLoss && facts.keys;
   const note = missing ? `only ${missing.count} of its ${keyLoss.before} keys are loaded` : cause;
   return { ...known, status, cause: note, signedAs, ...(keyLoss && { keyLoss }) };
+}
+
+/** Epochs are too long to wait for. */
+function firstTurnOf({ unit, currentTurn, lastTurn }: SigningFacts, previous: Signing | null): number | undefined {
+  if (unit !== 'block' || currentTurn === null) return undefined;
+  const first = previous?.cause === CATCHING_UP ? currentTurn : previous?.firstTurn;
+  return first !== undefined && first > lastTurn ? first : undefined;
 }
 
 /** A standby that ignores the key it was started with is that validator too, until it runs with a key of its own. */
@@ -96,7 +111,7 @@ function statusOf(signing: Omit<Signing, 'status' | 'cause'>, node: SignerNode):
     return ['not_signing', `${GETS_NO_BLOCKS}, and its chain is ${node.leftBehind} ahead`];
   }
   if (node.isStuck) return ['unknown', 'it sees no new blocks, so either the node or its chain has halted'];
-  if (signing.currentTurn === null) return ['unknown', error ?? 'it is catching up'];
+  if (signing.currentTurn === null) return ['unknown', error ?? CATCHING_UP];
   if (missed >= MISS_LIMIT[unit]) return ['not_signing', `it missed the last ${turnCount(missed, unit)}`];
   if (missesMost(turns)) return ['not_signing', `it misses most ${unit}s`];
   if (unit === 'block' && node.isFarBehind) return ['unknown', 'it is far behind its chain'];

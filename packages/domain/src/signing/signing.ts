@@ -36,6 +36,8 @@ export interface Signing extends SigningFacts {
   readonly cause: string | null;
   /** The keys with which it was last seen signing, or else one that it was given and has ignored; null if neither. */
   readonly signedAs: (SigningKeys & { readonly wasIgnored?: true }) | null;
+  /** The first turn after it has caught up, until that turn has been read. */
+  readonly firstTurn?: number;
   /** How many keys it signed with before it lost some, and the turn at which that was first seen. */
   readonly keyLoss?: { readonly before: number; readonly turn: number };
 }
