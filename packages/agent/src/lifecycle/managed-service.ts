@@ -11,6 +11,7 @@ import {
 import { banOnHost, type StartBan, type StartRules } from '@hoodcloud/domain/guards/start-ban';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { isShuttingDown } from '../host/host-shutdown.ts';
+import { bootId } from '../host/process-table.ts';
 import {
   isMeantToRun,
   type RuntimeAdapter,
@@ -183,8 +184,10 @@ export class ManagedService {
     await this.parts.keys?.follow(status);
     const seen = await this.#interpret(status, await this.stored(), hasFailed);
     const startedAtMs = await this.#lastStartMs(status);
+    const inThisBoot = seen.state === 'up' && { downInBootId: await bootId() };
     // Read again, because `stop-node` may have written it meanwhile.
-    return { intent: { ...observedIntent(await this.stored(), seen, this.parts.now()), startedAtMs }, status };
+    const intent = observedIntent(await this.stored(), seen, this.parts.now());
+    return { intent: { ...intent, startedAtMs, ...inThisBoot }, status };
   }
 
   /** Like `peek`, and stores the result. */

@@ -106,7 +106,9 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: O
     isDisabledValidator: service.isValidator && isFailedAndDisabled(status),
     hasNewKey: await service.hasNewKey(),
   });
-  const downInBootId = (intent.state === 'restart' && intent.downInBootId) || (await bootId());
+  // It may have died with its host, and then its standby may have taken over as if an attempt had stopped it.
+  const wasDown = intent.state === 'restart' || (status.state === 'stopped' && status.autostart !== 'enabled');
+  const downInBootId = (wasDown && intent.downInBootId) || (await bootId());
   // That may have been a cron job on a validator whose standby has taken over.
   const needsConfirmation =
     status.wasStartedInHold && (service.isValidator || (await service.parts.keys?.nextKeys())?.length);

@@ -105,6 +105,51 @@ describe.each([
   });
 });
 
+describe('a validator that dies with its host before the agent has stopped it', () => {
+  async function running(autostart) {
+    const { agent, host, fail } = await validator();
+    host.shows = { autostart };
+    await agent.service().observe();
+    const boot = () => agent.service().parts.intent.write(reboot(agent.service().parts.intent.read()));
+    return { agent, fail, boot };
+  }
+
+  it.each([
+    ['none', { checkedKeys: [] }, ['unconfirmed', 0]],
+    ['disabled', { checkedKeys: [] }, ['unconfirmed', 0]],
+    ['none', { checkedKeys: [''] }, ['run', 1]],
+    // Its host has already started it with the key.
+    ['enabled', { checkedKeys: [] }, ['run', 1]],
+  ])('needs a confirmation at its fork unless it starts at boot (%s, %j)', async (autostart, rules, expected) => {
+    const { agent, fail, boot } = await running(autostart);
+    await agent.dieAt('before:stop_node', UPGRADE, AT_FORK);
+    fail();
+    await boot();
+    answer(agent, rules);
+    expect(await afterResume(agent)).toEqual(expected);
+  });
+
+  it('needs one for an undo too', async () => {
+    const { agent, fail, boot } = await running('none');
+    await agent.send(UPGRADE, {});
+    fail();
+    await boot();
+    answer(agent, { checkedKeys: [] });
+    await agent.send(COMPENSATE, {});
+    expect([(await agent.service().stored()).state, agent.starts()]).toEqual(['unconfirmed', 1]);
+  });
+
+  it('needs none if it has run since that boot', async () => {
+    const { agent, fail, boot } = await running('none');
+    await boot();
+    await agent.service().observe();
+    fail();
+    answer(agent, { checkedKeys: [] });
+    await agent.send(UPGRADE, AT_FORK);
+    expect(agent.starts()).toBe(1);
+  });
+});
+
 describe('an undo that gives a validator back the key which its release had lost', () => {
   async function undo(rules, onDisk = 'AA') {
     const { agent } = await validator();

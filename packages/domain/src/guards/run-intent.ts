@@ -20,7 +20,7 @@ export interface RunIntent {
   readonly asksUntilMs?: number | undefined;
   /** The last boot of the host whose start of the service has been checked. */
   readonly bootId?: string | undefined;
-  /** The boot of the host in which the agent took it down. It counts only in the state `restart`. */
+  /** The boot of the host in which it was last seen up, or in which the agent took it down. */
   readonly downInBootId?: string | undefined;
   /** When its last process began, unless that was a start at boot which has not been accepted. */
   readonly startedAtMs?: number | undefined;
