@@ -2,13 +2,14 @@ import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { pino } from 'pino';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { reportOn } from '../connection/component-report.ts';
 import { bootId } from '../host/process-table.ts';
 import { oneAtATime } from '../host/timers.ts';
 import { ComponentProbes } from '../probes/component-probes.ts';
-import { validator } from '../testing/upgrade/validator-scene.ts';
+import { AT_FORK, STAYED_DOWN, validator } from '../testing/upgrade/validator-scene.ts';
 import { ServiceWatch } from './service-watch.ts';
 import { startService } from './start-service.ts';
 
@@ -36,6 +37,7 @@ async function booted({ runsForMs = 0, intent = {}, shows = {} } = {}) {
     ...scene,
     service,
     watch,
+    inTurn,
     errors,
     hear: (rules) => watch.onRules(rules),
     /** Resolves when the component's queue is free for other work. */
@@ -112,26 +114,28 @@ describe('a validator that its host has started at boot', () => {
 
   it('is stopped once its runtime answers', async () => {
     const { host, service, hear, startAgent, follow } = await booted();
-    vi.spyOn(service.parts.runtime, 'status').mockRejectedValueOnce(new Error('Docker is not up yet'));
+    const failing = vi.spyOn(service.parts.runtime, 'status').mockRejectedValue(new Error('Docker is not up yet'));
     hear(banBy(false));
     await startAgent();
     expect(host.process).not.toBeNull();
+    failing.mockRestore();
     follow();
     await vi.waitFor(() => expect(host.process).toBeNull(), 10_000);
   });
 
-  it.each(['hold', 'stop'])('is stopped although the first %s fails, which is logged as an error', async (call) => {
+  it.each(['hold', 'stop'])('is stopped although its %s fails at first, which is logged as an error', async (call) => {
     const { host, service, errors, hear, startAgent, follow } = await booted({ runsForMs: 2_000 });
-    vi.spyOn(service.parts.runtime, call).mockRejectedValueOnce(new Error('Docker did not answer'));
+    const failing = vi.spyOn(service.parts.runtime, call).mockRejectedValue(new Error('Docker did not answer'));
     hear(banBy(true));
     await startAgent();
     const { stoppedAtBootMs } = await service.stored();
     expect(host.process).not.toBeNull();
+    failing.mockRestore();
     follow();
     await vi.waitFor(async () => expect((await service.stored()).bootId).toBe(THIS_BOOT), 10_000);
     expect([host.process, host.held]).toEqual([null, true]);
     expect(await service.stored(), 'one stop is one incident').toMatchObject({ stoppedAtBootMs });
-    expect(errors).toMatchObject([{ err: { message: 'Docker did not answer' } }]);
+    expect(new Set(errors.map(({ err }) => err.message))).toEqual(new Set(['Docker did not answer']));
   });
 
   it('is stopped when the control plane answers late, also as a node of another type', async () => {
@@ -163,7 +167,7 @@ describe('a validator that its host has started at boot', () => {
   it('is stopped if a control plane that has just returned hears of the standby only after its first answer', async () => {
     const { host, hear, startAgent, follow } = await booted();
     hear({ ...NO_BAN, reconnectingMs: 60_000 });
-    await startAgent();
+    void startAgent();
     hear(banBy(true));
     hear(NO_BAN);
     follow();
@@ -191,6 +195,61 @@ describe('a validator that its host has started at boot', () => {
     await startAgent();
     expect(host.process).not.toBeNull();
   });
+});
+
+describe.each([
+  ['has crashed', ({ fail }) => fail()],
+  ['has exited', ({ host }) => Object.assign(host, { process: null, wanted: false, shows: { exited: true } })],
+])('a validator that %s at its fork after a boot, while the other agents are reconnecting,', (_, halt) => {
+  async function halted() {
+    const scene = await booted();
+    halt(scene);
+    return { ...scene, swap: () => scene.inTurn(() => scene.agent.send(Operation.UPGRADE, AT_FORK)) };
+  }
+
+  it.each([
+    ['', () => undefined],
+    [
+      ', although its runtime was not up at first',
+      ({ service }) => void vi.spyOn(service.parts.runtime, 'status').mockRejectedValueOnce(new Error('not up')),
+    ],
+    [
+      ', although the control plane came late too',
+      ({ watch, startAgent }) => {
+        vi.spyOn(watch, 'firstContact').mockResolvedValue(false);
+        return startAgent();
+      },
+    ],
+  ])('is not started beside a standby that reports late%s', async (_, before) => {
+    const scene = await halted();
+    const { hear, watch, startAgent, swap } = scene;
+    await before(scene);
+    if (!vi.isMockFunction(watch.firstContact)) void startAgent();
+    hear({ ...NO_BAN, reconnectingMs: 600_000 });
+    await vi.waitUntil(() => scene.service.parts.rules.read().checkedKeys);
+    await sleep(50);
+    const result = swap();
+    await Promise.race([result, sleep(500)]);
+    hear(banBy(true));
+    expect(await result).toMatchObject(STAYED_DOWN);
+  });
+
+  it('crosses once they have had their time', async () => {
+    const { agent, hear, startAgent, swap } = await halted();
+    void startAgent();
+    hear({ ...NO_BAN, reconnectingMs: 300 });
+    expect(await swap()).toMatchObject({ runningChecksum: agent.target });
+  });
+});
+
+it.each([
+  ['only its agent has restarted', { bootId: THIS_BOOT }],
+  ['its interrupted upgrade is going to ask for a confirmation', { state: 'restart' }],
+])("a validator's work does not wait for the other agents if %s", async (_, intent) => {
+  const { host, hear, startAgent } = await booted({ intent });
+  if (intent.state) Object.assign(host, { process: null, wanted: false, held: true });
+  hear({ ...NO_BAN, reconnectingMs: 3_600_000 });
+  await expect(startAgent()).resolves.toBeUndefined();
 });
 
 it("a node's first reboot after it has joined is checked", async () => {
@@ -275,7 +334,8 @@ describe('a banned node keeps running if', () => {
   });
 
   it('it was down after the boot, and a person has started it since', async () => {
-    const { host, stop, hear, startAgent } = await booted();
+    const { host, stop, watch, hear, startAgent } = await booted();
+    vi.spyOn(watch, 'firstContact').mockResolvedValueOnce(false);
     stop();
     await startAgent();
     Object.assign(host, { wanted: true }).spawn();

@@ -48,9 +48,9 @@ export async function awaitKeyCheck(service: ManagedService, { onProgress, needs
 export async function wasInterrupted(service: ManagedService): Promise<boolean> {
   if (!service.isValidator) return false;
   const boot = await bootId();
-  const { state, sinceMs, downInBootId = boot } = await service.stored();
+  const { state, sinceMs, seenInBootId = boot } = await service.stored();
   // A failover takes only seconds, and nobody could stop the node on a host that was off.
-  const wasAway = downInBootId !== boot || performance.timeOrigin - sinceMs > LONG_DOWN_MS;
+  const wasAway = seenInBootId !== boot || performance.timeOrigin - sinceMs > LONG_DOWN_MS;
   return state === 'restart' ? wasAway || service.wasOutOfReach : hasDiedOutOfReach(service);
 }
 

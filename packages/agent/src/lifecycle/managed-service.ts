@@ -184,7 +184,7 @@ export class ManagedService {
     await this.parts.keys?.follow(status);
     const seen = await this.#interpret(status, await this.stored(), hasFailed);
     const startedAtMs = await this.#lastStartMs(status);
-    const inThisBoot = seen.state === 'up' && { downInBootId: await bootId() };
+    const inThisBoot = seen.state === 'up' && { seenInBootId: await bootId() };
     // Read again, because `stop-node` may have written it meanwhile.
     const intent = observedIntent(await this.stored(), seen, this.parts.now());
     return { intent: { ...intent, startedAtMs, ...inThisBoot }, status };

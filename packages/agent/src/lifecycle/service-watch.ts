@@ -1,6 +1,8 @@
+import { isKeptDown } from '@hoodcloud/domain/guards/run-intent';
 import { BOOT_WINDOW_MS } from '@hoodcloud/domain/guards/start-at-boot';
 import type { StartBan, StartRules } from '@hoodcloud/domain/guards/start-ban';
 import type { Logger } from 'pino';
+import { bootId } from '../host/process-table.ts';
 import { oneAtATime, pause, untilTick } from '../host/timers.ts';
 import { checkBootStart, StopFailed } from './boot-start.ts';
 import { followService } from './keep-down.ts';
@@ -11,6 +13,7 @@ import { rulesFile } from './state-file.ts';
 /** How long after the agent's start a validator's start waits for the control plane. */
 const FIRST_CONTACT_MS = 30_000;
 const POLL_MS = 2_000;
+const DECIDED_POLL_MS = 100;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
 const QUIET_MS = 30_000;
 
@@ -81,12 +84,22 @@ export class ServiceWatch {
   checkBoot(service: ManagedService, inTurn: InTurn): Promise<void> {
     const watched = { service, isSettled: false, lookedAtMs: Number.NEGATIVE_INFINITY };
     this.#watched.set(service.parts.binaryName, watched);
-    return inTurn(async () => {
+    const run = (work: () => Promise<void>): Promise<void> =>
+      inTurn(work).catch((err: unknown) => this.#couldNotCheck(service, err));
+    return run(async () => {
+      const stored = service.parts.intent.read();
       // The intent of an older agent is in records that have yet to be resumed.
-      if (service.parts.intent.read() === null) return;
-      await this.#settleBoot(watched);
-      if (!watched.isSettled && service.isValidator && (await this.firstContact())) await this.#settleBoot(watched);
-    }).catch((err: unknown) => this.#couldNotCheck(service, err));
+      if (stored === null) return;
+      const hasBooted = stored.bootId !== undefined && stored.bootId !== (await bootId());
+      // Its runtime may not be up yet.
+      await this.#settleBoot(watched).catch((err: unknown) => this.#couldNotCheck(service, err));
+      const { state } = await service.stored();
+      // An interrupted upgrade asks for a confirmation instead.
+      const isCovered = watched.isSettled && (state === 'restart' || isKeptDown(state));
+      if (!hasBooted || !service.isValidator || isCovered) return;
+      if (await this.firstContact()) await this.#awaitOtherAgents(watched);
+      else this.#heard.signal.addEventListener('abort', () => void run(() => this.#awaitOtherAgents(watched)));
+    });
   }
 
   /** Runs until the signal aborts. Call `checkBoot` first. */
@@ -131,7 +144,7 @@ export class ServiceWatch {
       await inTurn(async () => {
         if (signal.aborted) return;
         watched.lookedAtMs = performance.now();
-        if (!watched.isSettled) await this.#settleBoot(watched);
+        await this.#settleBoot(watched);
         await followService(service);
       });
     } catch (err) {
@@ -139,11 +152,25 @@ export class ServiceWatch {
     }
   }
 
+  /**
+   * A validator that has halted for its fork cannot sign until it is swapped, so the swap must not come before the news
+   * of a failover. The wait comes before any stop, so it costs a running node nothing.
+   */
+  async #awaitOtherAgents(watched: Watched): Promise<void> {
+    const component = watched.service.parts.binaryName;
+    const isDecided = (): boolean =>
+      this.#hasHeardAll() || (this.#firstBans ?? []).some(({ binaryName }) => binaryName === component);
+    if (!isDecided()) this.#log.info({ component }, 'after the boot, changes wait for the other agents to reconnect');
+    while (!isDecided()) await pause(DECIDED_POLL_MS, undefined, { ref: false });
+    await this.#settleBoot(watched);
+  }
+
   #hasHeardAll(): boolean {
     return this.#allHeardAtMs !== undefined && performance.now() >= this.#allHeardAtMs;
   }
 
   async #settleBoot(watched: Watched): Promise<void> {
+    if (watched.isSettled) return;
     const { service } = watched;
     // In order, so that a ban of the first answer is not taken for one from before the boot.
     const known = await this.#inOrder(async () => ({

@@ -108,14 +108,14 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: O
   });
   // It may have died with its host, and then its standby may have taken over as if an attempt had stopped it.
   const wasDown = intent.state === 'restart' || (status.state === 'stopped' && status.autostart !== 'enabled');
-  const downInBootId = (wasDown && intent.downInBootId) || (await bootId());
+  const seenInBootId = (wasDown && intent.seenInBootId) || (await bootId());
   // That may have been a cron job on a validator whose standby has taken over.
   const needsConfirmation =
     status.wasStartedInHold && (service.isValidator || (await service.parts.keys?.nextKeys())?.length);
   await service.parts.intent.write({
     ...withState(intent, state, service.parts.now(), needsConfirmation ? STARTED_IN_HOLD : undefined),
     isFenced: undefined,
-    downInBootId,
+    seenInBootId,
   });
 }
 

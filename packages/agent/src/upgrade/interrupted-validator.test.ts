@@ -10,7 +10,7 @@ const { UPGRADE, COMPENSATE } = Operation;
 const BAN = { binaryName: 'node', holder: 'standby', holderRuns: true };
 
 /** These change what the agent has stored about its last stop. */
-const reboot = (stored) => ({ ...stored, downInBootId: stored.downInBootId && 'earlier' });
+const reboot = (stored) => ({ ...stored, seenInBootId: stored.seenInBootId && 'earlier' });
 const anHourPasses = (stored) => ({ ...stored, sinceMs: stored.sinceMs - 3_600_000 });
 
 async function interrupted(meanwhile, point = 'after:install_artifact', fields = {}) {
@@ -117,6 +117,7 @@ describe('a validator that dies with its host before the agent has stopped it', 
   it.each([
     ['none', { checkedKeys: [] }, ['unconfirmed', 0]],
     ['disabled', { checkedKeys: [] }, ['unconfirmed', 0]],
+    [undefined, { checkedKeys: [] }, ['unconfirmed', 0]],
     ['none', { checkedKeys: [''] }, ['run', 1]],
     // Its host has already started it with the key.
     ['enabled', { checkedKeys: [] }, ['run', 1]],

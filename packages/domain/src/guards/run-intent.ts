@@ -21,7 +21,7 @@ export interface RunIntent {
   /** The last boot of the host whose start of the service has been checked. */
   readonly bootId?: string | undefined;
   /** The boot of the host in which it was last seen up, or in which the agent took it down. */
-  readonly downInBootId?: string | undefined;
+  readonly seenInBootId?: string | undefined;
   /** When its last process began, unless that was a start at boot which has not been accepted. */
   readonly startedAtMs?: number | undefined;
   /** When the agent began to stop it after a start at boot, which may have signed. It lasts as long as `state`. */
