@@ -22,3 +22,13 @@ export async function lastStartMs(
   const seen = Math.round(now() - age);
   return seen < (known ?? 0) + SAME_START_MS || acceptedBoot !== (await bootId()) ? known : seen;
 }
+
+/** A release that has reached its fork, or that crashes at its start, seldom runs for so long. */
+const WORKS_AFTER_MS = 120_000;
+
+/** The intent's `seenInBootId` after a look at a service that is up. A start by its host counts only once it has lasted. */
+export async function seenInBoot({ state, seenInBootId }: RunIntent, status: RuntimeStatus): Promise<string> {
+  const boot = await bootId();
+  if (seenInBootId === undefined || seenInBootId === boot || state !== 'run') return boot;
+  return ((await mainAgeMs(status)) ?? 0) >= WORKS_AFTER_MS ? boot : seenInBootId;
+}

@@ -11,7 +11,6 @@ import {
 import { banOnHost, type StartBan, type StartRules } from '@hoodcloud/domain/guards/start-ban';
 import { AGENT_BINARY_NAME } from '@hoodcloud/domain/release/agent-binary';
 import { isShuttingDown } from '../host/host-shutdown.ts';
-import { bootId } from '../host/process-table.ts';
 import {
   isMeantToRun,
   type RuntimeAdapter,
@@ -19,7 +18,7 @@ import {
   ServiceMasked,
 } from '../runtime/contract/runtime-adapter.ts';
 import { safetyStopOf } from '../runtime/service/safety-stop.ts';
-import { lastStartMs } from './last-start.ts';
+import { lastStartMs, seenInBoot } from './last-start.ts';
 import type { StateFile } from './state-file.ts';
 
 /** Nobody disables a service within this time of its stop and expects to be noticed, and a second look is downtime. */
@@ -184,7 +183,7 @@ export class ManagedService {
     await this.parts.keys?.follow(status);
     const seen = await this.#interpret(status, await this.stored(), hasFailed);
     const startedAtMs = await this.#lastStartMs(status);
-    const inThisBoot = seen.state === 'up' && { seenInBootId: await bootId() };
+    const inThisBoot = seen.state === 'up' && { seenInBootId: await seenInBoot(await this.stored(), status) };
     // Read again, because `stop-node` may have written it meanwhile.
     const intent = observedIntent(await this.stored(), seen, this.parts.now());
     return { intent: { ...intent, startedAtMs, ...inThisBoot }, status };

@@ -8,7 +8,7 @@ import { type RuntimeStatus, ServiceRemoved } from '../runtime/contract/runtime-
 import { isCrashing } from './crash-loop.ts';
 import { POLL_MS } from './first-key.ts';
 import { endKeyCheck, LOST_KEY, STARTED_IN_HOLD, wasInterrupted } from './key-check.ts';
-import type { ForeignKey, ManagedService, StartCheck } from './managed-service.ts';
+import type { ForeignKey, ManagedService, Observed, StartCheck } from './managed-service.ts';
 
 /** The limit of a stop whose caller has no budget for it. */
 export const STOP_MS = 60_000;
@@ -106,9 +106,7 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: O
     isDisabledValidator: service.isValidator && isFailedAndDisabled(status),
     hasNewKey: await service.hasNewKey(),
   });
-  // It may have died with its host, and then its standby may have taken over as if an attempt had stopped it.
-  const wasDown = intent.state === 'restart' || (status.state === 'stopped' && status.autostart !== 'enabled');
-  const seenInBootId = (wasDown && intent.seenInBootId) || (await bootId());
+  const seenInBootId = await bootAtStop(observed, ifDown === 'halted');
   // That may have been a cron job on a validator whose standby has taken over.
   const needsConfirmation =
     status.wasStartedInHold && (service.isValidator || (await service.parts.keys?.nextKeys())?.length);
@@ -119,6 +117,12 @@ async function recordStop(service: ManagedService, { purpose, ifDown, holds }: O
   });
 }
 
+/** A node that has not worked since its host booted may have been failed over, as if an attempt had stopped it. */
+async function bootAtStop({ intent, status }: Observed, isHalted: boolean): Promise<string> {
+  const isDown = intent.state === 'restart' || isHalted || status.state !== 'running' || status.restarts > 0;
+  return (isDown && intent.seenInBootId) || (await bootId());
+}
+
 /** Why a node that is stopped now would not be started again; null if it would. Changes nothing. */
 export async function whyStaysDown(service: ManagedService, kind: StopOccasion['kind']): Promise<string | null> {
   const [ban, { isValidator }] = [service.banFor(kind === 'halt' ? 'arming' : 'upgrade'), service];
@@ -126,7 +130,9 @@ export async function whyStaysDown(service: ManagedService, kind: StopOccasion['
   const { intent, status } = await service.peek();
   // Only a running agent can ask the control plane.
   const canAsk = service.parts.firstContact !== undefined;
-  if (!canAsk && (await wasInterrupted(service))) return whyDown({ state: 'unconfirmed' });
+  const diedWithHost =
+    isValidator && shouldRun(intent) && (await bootAtStop({ intent, status }, kind === 'halt')) !== (await bootId());
+  if (!canAsk && (diedWithHost || (await wasInterrupted(service)))) return whyDown({ state: 'unconfirmed' });
   const isDisabledValidator = isValidator && isFailedAndDisabled(status);
   const hasNewKey = await service.hasNewKey();
   const why = whyDown({ ...intent, state: stateAtStop(intent, { kind, isDisabledValidator, hasNewKey }) });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
@@ -12,6 +13,11 @@ const BAN = { binaryName: 'node', holder: 'standby', holderRuns: true };
 /** These change what the agent has stored about its last stop. */
 const reboot = (stored) => ({ ...stored, seenInBootId: stored.seenInBootId && 'earlier' });
 const anHourPasses = (stored) => ({ ...stored, sinceMs: stored.sinceMs - 3_600_000 });
+
+function runsFor(host, ms) {
+  const uptimeMs = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1000;
+  host.shows = { ...host.shows, mainPidStartedAt: Math.round((uptimeMs - ms) / 10) };
+}
 
 async function interrupted(meanwhile, point = 'after:install_artifact', fields = {}) {
   const { agent } = await validator();
@@ -111,7 +117,7 @@ describe('a validator that dies with its host before the agent has stopped it', 
     host.shows = { autostart };
     await agent.service().observe();
     const boot = () => agent.service().parts.intent.write(reboot(agent.service().parts.intent.read()));
-    return { agent, fail, boot };
+    return { agent, host, fail, boot };
   }
 
   it.each([
@@ -119,9 +125,8 @@ describe('a validator that dies with its host before the agent has stopped it', 
     ['disabled', { checkedKeys: [] }, ['unconfirmed', 0]],
     [undefined, { checkedKeys: [] }, ['unconfirmed', 0]],
     ['none', { checkedKeys: [''] }, ['run', 1]],
-    // Its host has already started it with the key.
-    ['enabled', { checkedKeys: [] }, ['run', 1]],
-  ])('needs a confirmation at its fork unless it starts at boot (%s, %j)', async (autostart, rules, expected) => {
+    ['enabled', { checkedKeys: [] }, ['unconfirmed', 0]],
+  ])('needs a confirmation at its fork (%s, %j)', async (autostart, rules, expected) => {
     const { agent, fail, boot } = await running(autostart);
     await agent.dieAt('before:stop_node', UPGRADE, AT_FORK);
     fail();
@@ -140,14 +145,45 @@ describe('a validator that dies with its host before the agent has stopped it', 
     expect([(await agent.service().stored()).state, agent.starts()]).toEqual(['unconfirmed', 1]);
   });
 
-  it('needs none if it has run since that boot', async () => {
-    const { agent, fail, boot } = await running('none');
+  it.each([
+    ['needs one if its old release has only replayed up to the fork since', 'run', 5_000, 0],
+    ['needs none if it has run for minutes since', 'run', 150_000, 1],
+    ['needs none if a person has started it since', 'stopped', 5_000, 1],
+  ])('%s', async (_, state, runsForMs, starts) => {
+    const { agent, host, fail, boot } = await running('enabled');
     await boot();
+    await agent.service().set(state);
+    runsFor(host, runsForMs);
     await agent.service().observe();
     fail();
     answer(agent, { checkedKeys: [] });
     await agent.send(UPGRADE, AT_FORK);
+    expect(agent.starts()).toBe(starts);
+  });
+
+  it('needs one if its fork finds it in the middle of such a replay', async () => {
+    const { agent, host, boot } = await running('enabled');
+    await boot();
+    runsFor(host, 5_000);
+    answer(agent, { checkedKeys: [] });
+    await agent.send(UPGRADE, AT_FORK);
+    expect(agent.starts()).toBe(0);
+  });
+
+  it('needs none for a patch that finds it running', async () => {
+    const { agent, host, boot } = await running('enabled');
+    await boot();
+    runsFor(host, 5_000);
+    answer(agent, { checkedKeys: [] });
+    await agent.send(UPGRADE, {});
     expect(agent.starts()).toBe(1);
+  });
+
+  it('is previewed as staying down if no agent runs that could ask', async () => {
+    const { agent, fail, boot } = await running('enabled');
+    fail();
+    await boot();
+    expect(await whyStaysDown(agent.service(), 'undo')).toContain('has not confirmed');
   });
 });
 
@@ -215,12 +251,13 @@ it('the status on the host says that a held validator waits for the confirmation
 });
 
 it('a validator crosses its fork without a control plane, although its host has booted since its last upgrade', async () => {
-  const { agent } = await validator();
+  const { agent, host } = await validator();
   await agent.send(UPGRADE, {});
   await agent.send(COMPENSATE, {});
   agent.firstContact = async () => false;
   const { intent } = agent.service().parts;
   await intent.write(reboot(intent.read()));
+  runsFor(host, 150_000);
   await agent.send(UPGRADE, { ...AT_FORK, attemptId: 'fork' });
   expect(agent.starts()).toBe(3);
 });
