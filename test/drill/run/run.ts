@@ -10,6 +10,8 @@ import { RELEASES, type ReleaseKind } from './releases.ts';
 const LOOK_MS = 500;
 const LISTEN_MS = 3_000;
 const PAUSED_SECONDS = 30;
+/** A node's turn takes less, even on a busy machine. */
+const NO_PROGRESS_SECONDS = 120;
 /** The one setting that is not the default. */
 export const HEALTH_WAIT = ['--health-wait', '10s'];
 
@@ -27,7 +29,7 @@ export class Run {
   forkFlags: readonly string[] = [];
   /** The `hoodctl` command that controls the operation. */
   subject: 'rollout' | 'group' = 'rollout';
-  /** How long the operator watches a command before turning to the manual. */
+  /** How long the operator watches a command before turning to the manual, unless its rollout is moving. */
   patienceSeconds = 420;
   readonly #startedMs = performance.now();
   readonly #ended = new AbortController();
@@ -103,9 +105,11 @@ export class Run {
     const text = words.join(' ').replace(/ --(release-url|checksum|image) \S+/g, '');
     this.note(text);
     const pidFile = `/run/command-${this.history.deeds.length}.pid`;
-    const script = `echo $$ >${pidFile}; exec timeout --foreground ${this.patienceSeconds} "$@" 2>&1`;
+    const limit = this.patienceSeconds * (isWatch(words) ? 2 : 1);
+    const script = `echo $$ >${pidFile}; exec timeout --foreground ${limit} "$@" 2>&1`;
     const running = host.exec('sh', '-lc', script, 'sh', ...words);
-    if (isWatch(words) && (await this.#waitsInVain(running))) await host.exec('pkill', '-INT', '--pidfile', pidFile);
+    const signal = isWatch(words) && (await this.#givesUp(running));
+    if (signal) await host.exec('pkill', `-${signal}`, '--pidfile', pidFile);
     const { code, stdout } = await running;
     const result = { exitCode: code, output: stdout };
     this.history.deeds.push({ at: this.now, text, ...result, ...claims });
@@ -135,14 +139,24 @@ export class Run {
     return ['hoodctl', 'upgrade', CHAIN, version, '--component', 'forkd', ...source, ...notes, ...HEALTH_WAIT, '--yes'];
   }
 
-  /** A watch waits out a stalled check, but its operator knows when the release is at fault. */
-  async #waitsInVain(command: Promise<unknown>): Promise<boolean> {
-    for (let since = this.now; this.now < since + PAUSED_SECONDS;) {
-      if (await Promise.race([command.then(() => true), sleep(1_000, false)])) return false;
+  /**
+   * A watch waits out a stalled check, but its operator knows when the release is at fault. Nobody leaves a rollout that
+   * is only slow.
+   * @returns the signal that ends the watch, or null if it has ended. `ALRM` tells `timeout` that the time is up
+   */
+  async #givesUp(command: Promise<unknown>): Promise<'INT' | 'ALRM' | null> {
+    const began = this.now;
+    let [pausedSince, movedAt, statuses] = [began, began, ''];
+    while (!(await Promise.race([command.then(() => true), sleep(1_000, false)]))) {
+      const { now } = this;
       const rollout = this.latest.said?.rollout;
-      if (rollout?.status !== 'paused' || this.history.releases[rollout.version] !== 'bad') since = this.now;
+      if (rollout?.status !== 'paused' || this.history.releases[rollout.version] !== 'bad') pausedSince = now;
+      const seen = rollout ? JSON.stringify(rollout.nodes) : statuses;
+      if (seen !== statuses) [movedAt, statuses] = [now, seen];
+      if (now >= pausedSince + PAUSED_SECONDS) return 'INT';
+      if (now >= Math.max(began + this.patienceSeconds, movedAt + NO_PROGRESS_SECONDS)) return 'ALRM';
     }
-    return true;
+    return null;
   }
 
   async #repeat(pauseMs: number, step: () => Promise<void>): Promise<void> {
