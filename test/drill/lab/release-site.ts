@@ -46,6 +46,11 @@ export class ReleaseSite {
     return site;
   }
 
+  get address(): string {
+    const { address, port } = this.#server.address() as AddressInfo;
+    return `${address}:${port}`;
+  }
+
   async beTrustedBy(host: Host, unit: string): Promise<void> {
     await host.writeFile(AUTHORITY_FILE, this.#authority);
     await host.writeFile(
@@ -57,10 +62,9 @@ export class ReleaseSite {
   /** @returns the flags of `hoodctl upgrade` that name it */
   publish(name: string, binary: Buffer, variant: Variant): string[] {
     const [path, lastLine] = [`/${variant.Release}/${name}`, lastLineOf(variant)];
-    const { address, port } = this.#server.address() as AddressInfo;
     this.#files.set(path, [binary, lastLine]);
     const checksum = createHash('sha256').update(binary).update(lastLine).digest('hex');
-    return ['--release-url', `https://${address}:${port}${path}`, '--checksum', `sha256:${checksum}`];
+    return ['--release-url', `https://${this.address}${path}`, '--checksum', `sha256:${checksum}`];
   }
 
   close(): void {

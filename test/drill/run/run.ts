@@ -113,6 +113,9 @@ export class Run {
     const { code, stdout } = await running;
     const result = { exitCode: code, output: stdout };
     this.history.deeds.push({ at: this.now, text, ...result, ...claims });
+    // This process serves the releases, and a busy machine can starve it.
+    if (code !== 0 && stdout.includes(`Connect Timeout Error (attempted address: ${this.fleet.site.address},`))
+      throw new Error(`the release site did not answer "${text}"`);
     // Otherwise the release would never be installed, and the hosts' own guards never be tried.
     const anyway = /or start anyway: (hoodctl .*)/.exec(stdout)?.[1];
     return anyway === undefined ? result : this.type(anyway.split(' '), { host, ...claims });
