@@ -368,6 +368,7 @@ it.each([
 
   await other.report(withKey);
   expect((await page()).summary).toContain(warning);
+  expect((await page()).summary).toContain('on purpose, resolve this incident');
   await silence(other);
   expect((await page()).summary, 'silent').toContain(warning);
   await other.report({ ...STOPPED, crashed: true });

@@ -210,7 +210,7 @@ function adviceOf(
   { holder, successor, silent, later, awaited }: Rivals,
 ): string {
   if (successor)
-    return `${successor} has its validator key and may be signing. Do not restart ${node} or give it that key until ${successor} is stopped for certain.`;
+    return `${successor} has its validator key and may be signing. Do not restart ${node} or give it that key until ${successor} is stopped for certain. If you gave ${node} another key on purpose, resolve this incident.`;
   const { missableBlocks } = signing;
   const left =
     missableBlocks === null

@@ -79,3 +79,10 @@ test('whatever nodes, hosts, chain and operators do, the rollout and its nodes a
     { numRuns: 200 },
   );
 });
+
+it('no advice to check a silent host leads its operator to boot a validator that has been failed over', () => {
+  const advice = Object.values(WAITING_REASONS)
+    .map(({ next }) => next)
+    .filter((next) => next.startsWith('Check the host: its agent'));
+  expect([...new Set(advice)]).toEqual([expect.stringContaining('If its standby has taken over, do not boot it')]);
+});

@@ -27,7 +27,8 @@ interface WaitingReason {
 const NOTHING = 'Nothing: it continues automatically.';
 const READ_LOG = 'Read its log (hoodctl rollout logs), then retry it or leave it as it is.';
 const RETRY_SKIPPED = 'If the node should be upgraded, fix the cause and retry it (hoodctl rollout retry).';
-const CHECK_HOST = 'Check the host: its agent may be down or unable to reach the gateway.';
+const CHECK_HOST =
+  'Check the host: its agent may be down or unable to reach the gateway. If its standby has taken over, do not boot it with a network, because both may then sign.';
 const CHECK_NODE =
   "Read the node's log. A failed check undoes the upgrade; after a fork or a breaking migration it may stall instead.";
 const READ_NODE_LOG = "Read the node's log.";
