@@ -1,4 +1,5 @@
-import { cutFromPeers, promoteStandby, retireValidator } from '../run/fail-over.ts';
+import { takeOverInBlackout } from '../run/blackout.ts';
+import { cutFromPeers, retireValidator } from '../run/fail-over.ts';
 import type { Disturbance } from '../run/scenario.ts';
 
 /** Enough for a swap. The standby's agent still returns within the time that agents get after an outage. */
@@ -16,14 +17,7 @@ export const disturbance: Disturbance = {
   async begin(run) {
     const { host, server } = run.fleet;
     const [old, standby] = [host('validator'), host('standby')];
-    const ends = [
-      run.declare('blind'),
-      run.declare('interrupted', 'validator'),
-      ...['validator', 'standby'].map((name) => run.declare('impaired', name)),
-    ];
-    await old.kill();
-    await server.host.must('systemctl', 'stop', 'hoodcloud-server');
-    await promoteStandby(run);
+    const end = await takeOverInBlackout(run);
     const fork = run.history.fork?.height ?? 0;
     await run.needs('the standby to cross the fork', ({ nodes }) => (nodes.standby?.height ?? 0) > fork);
     await standby.sh('systemctl stop hoodcloud-agent');
@@ -39,7 +33,7 @@ export const disturbance: Disturbance = {
     await standby.sh('systemctl start hoodcloud-agent');
     await run.sees(90, ({ said }) => said?.nodes.standby?.state === 'healthy');
     await retireValidator(run, 'hoodcloud-agent stop-node forkd');
-    for (const end of ends) end();
+    end();
     return undefined;
   },
 };
