@@ -25,6 +25,11 @@ export const disturbance: Disturbance = {
     const endBoot = run.declare('second-signer');
     await Promise.all([old.boot(), server.host.must('systemctl', 'start', 'hoodcloud-server')]);
     await run.needs('the server to answer', ({ said }) => said);
+    await run.needs(
+      'the old validator to run',
+      ({ nodes }) => nodes.validator?.loadedKey === run.history.validatorKey,
+      60,
+    );
     await run.wait(12); // two heartbeats
     await old.heal();
     await run.needs('the old validator to halt', ({ nodes }) => nodes.validator?.loadedKey === null, 30);
