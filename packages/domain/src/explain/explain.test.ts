@@ -84,5 +84,14 @@ it('no advice to check a silent host leads its operator to boot a validator that
   const advice = Object.values(WAITING_REASONS)
     .map(({ next }) => next)
     .filter((next) => next.startsWith('Check the host: its agent'));
-  expect([...new Set(advice)]).toEqual([expect.stringContaining('If its standby has taken over, do not boot it')]);
+  expect(advice).not.toEqual([]);
+  for (const next of advice)
+    expect(next).toContain('If it is a validator whose standby has taken over, do not boot it');
 });
+
+it.each(['agent_offline', 'command_undelivered', 'agent_silent', 'heartbeats_stopped'])(
+  'a rollout that waits with %s says how to go on without the host',
+  (code) => {
+    expect(WAITING_REASONS[code].next).toContain('hoodctl rollout skip');
+  },
+);

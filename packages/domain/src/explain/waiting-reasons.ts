@@ -28,7 +28,8 @@ const NOTHING = 'Nothing: it continues automatically.';
 const READ_LOG = 'Read its log (hoodctl rollout logs), then retry it or leave it as it is.';
 const RETRY_SKIPPED = 'If the node should be upgraded, fix the cause and retry it (hoodctl rollout retry).';
 const CHECK_HOST =
-  'Check the host: its agent may be down or unable to reach the gateway. If its standby has taken over, do not boot it with a network, because both may then sign.';
+  'Check the host: its agent may be down or unable to reach the gateway. If it is a validator whose standby has taken over, do not boot it with a network, because both may then sign.';
+const CHECK_OR_SKIP = `${CHECK_HOST} Once it is shown as offline, a rollout can go on without it (hoodctl rollout skip).`;
 const CHECK_NODE =
   "Read the node's log. A failed check undoes the upgrade; after a fork or a breaking migration it may stall instead.";
 const READ_NODE_LOG = "Read the node's log.";
@@ -107,7 +108,7 @@ export const WAITING_REASONS = {
     from: 'gate',
     next: 'Nothing if those nodes are being upgraded. Otherwise fix them, or override the disruption budget for this rollout.',
   },
-  agent_offline: { from: 'gate', next: CHECK_HOST },
+  agent_offline: { from: 'gate', next: CHECK_OR_SKIP },
   agent_reconnecting: { from: 'gate', next: 'Nothing; if this persists, check that a gateway is running.' },
   node_busy: { from: 'gate', next: 'Wait for that rollout, or see why it waits (hoodctl rollout status).' },
   node_held: {
@@ -207,15 +208,15 @@ export const WAITING_REASONS = {
   failures_retried: { from: 'limit', next: 'Check how the retries have ended (hoodctl rollout nodes), then resume.' },
   // the command
   command_being_made: { from: 'command', next: 'Nothing; if this persists, check that a worker is running.' },
-  command_undelivered: { from: 'command', next: CHECK_HOST },
-  command_unacknowledged: { from: 'command', next: CHECK_HOST },
+  command_undelivered: { from: 'command', next: CHECK_OR_SKIP },
+  command_unacknowledged: { from: 'command', next: CHECK_OR_SKIP },
   command_begins: { from: 'command', next: NOTHING },
   stop_timed_out: {
     from: 'command',
     next: 'Read its log on the host: wait if it is still flushing, otherwise kill the process yourself.',
   },
   agent_step: { from: 'command', next: 'Nothing; if it takes much longer than usual, check the host.' },
-  agent_silent: { from: 'command', next: CHECK_HOST },
+  agent_silent: { from: 'command', next: CHECK_OR_SKIP },
   result_arrived: {
     from: 'command',
     next: 'Nothing; if this persists, check that a worker and a reconciler are running.',
@@ -224,8 +225,8 @@ export const WAITING_REASONS = {
   proof_begins: { from: 'proof', next: 'Nothing; if this persists, check that a reconciler is running.' },
   health_window: { from: 'proof', next: NOTHING },
   not_stable_yet: { from: 'proof', next: NOTHING },
-  no_fresh_heartbeat: { from: 'proof', next: CHECK_HOST },
-  heartbeats_stopped: { from: 'proof', next: CHECK_HOST },
+  no_fresh_heartbeat: { from: 'proof', next: CHECK_OR_SKIP },
+  heartbeats_stopped: { from: 'proof', next: CHECK_OR_SKIP },
   wrong_version_running: { from: 'proof', next: CHECK_NODE },
   application_critical: { from: 'proof', next: CHECK_NODE },
   application_unknown: { from: 'proof', next: "Check that the node's metrics can be read from its host." },
