@@ -31,7 +31,7 @@ export function configWatch(db: Database, snapshots: ConfigSnapshots, intervalMs
       const faults = await loadFaults(snapshots);
       const findings = [...faults].map(([key, fault]) => ({ ...findingOf(key, fault), lastsMs: intervalMs }));
       // While the source is down, nothing is known about the files of a chain.
-      await incidents.update(db, findings, now, () => faults.has(SOURCE_KEY));
+      await incidents.update(db, findings, now, { staysOpen: () => faults.has(SOURCE_KEY) });
       return 0;
     },
   };

@@ -7,6 +7,7 @@ import type { Reconciler, Services } from '../feature/feature.ts';
 import { type Finding, LastingIncidents, resolvedAfter } from '../incidents/lasting-incidents.ts';
 import { HAS_HALTED, IS_AT_HALT_HEIGHT } from '../nodes/at-halt.ts';
 import { SIGNS } from '../nodes/down-validators.ts';
+import { IS_UNREADABLE } from '../nodes/shared-keys.ts';
 import { HAS_UPGRADE_PAGE } from './suspects.ts';
 
 const ACTOR = 'system:component-watch';
@@ -29,6 +30,8 @@ interface Suspect {
   readonly versionSetAt: Date | null;
   readonly restartTimes: readonly Date[];
   readonly crashed: boolean;
+  /** Its runtime has not answered, so its last report shows no problem. */
+  readonly isUnreadable: boolean;
   readonly inMaintenance: boolean;
   readonly hasHalted: boolean;
   /** It is a validator, has exited for a fork, or has a critical incident already. */
@@ -47,12 +50,14 @@ export function componentIncidents({ db }: Services): Reconciler {
     name: 'component-incidents',
     intervalMs: 5_000,
     run: async (now) => {
-      const findings = (await loadSuspects(db)).flatMap((suspect): Finding[] => [
+      const suspects = await loadSuspects(db);
+      const findings = suspects.flatMap((suspect): Finding[] => [
         ...duplicateFinding(suspect),
         ...crashFinding(suspect, now.getTime()),
         ...driftFinding(suspect),
       ]);
-      return incidents.update(db, findings, now);
+      const unreadable = new Set(suspects.flatMap(({ nodeId, isUnreadable }) => (isUnreadable ? nodeId : [])));
+      return incidents.update(db, findings, now, { flickers: ({ nodeId }) => unreadable.has(nodeId ?? '') });
     },
   };
 }
@@ -63,6 +68,7 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
     select c.node_id as "nodeId", n.name as node, c.binary_name as binary, c.other_instances as "otherInstances",
            s.rolled_out_checksum as "rolledOut", c.running_checksum as running, c.installed_checksum as installed,
            s.updated_at as "versionSetAt", c.restart_times as "restartTimes", c.crashed,
+           ${IS_UNREADABLE} as "isUnreadable",
            n.state = 'maintenance' as "inMaintenance", ${HAS_HALTED} as "hasHalted",
            ${SIGNS} or ${IS_AT_HALT_HEIGHT} or ${HAS_UPGRADE_PAGE} as "isPagedOtherwise",
            n.state = 'maintenance' or coalesce(c.updated_at < s.updated_at, false) or exists (
@@ -75,7 +81,7 @@ async function loadSuspects(db: Db): Promise<Suspect[]> {
       left join node_config_state s on s.node_id = c.node_id and s.binary_name = c.binary_name
      where n.state not in ('terminating', 'terminated', 'failed')
        and (c.other_instances <> '{}' or c.running_checksum <> c.installed_checksum
-            or c.crashed or c.restart_times[1] > now() - interval '1 hour'
+            or c.crashed or ${IS_UNREADABLE} or c.restart_times[1] > now() - interval '1 hour'
             or s.rolled_out_checksum <> coalesce(c.running_checksum, c.installed_checksum))`.execute(db);
   return rows;
 }

@@ -50,12 +50,11 @@ export function conditionIncidents({ db }: Pick<Services, 'db'>, evaluators: Cha
       const unwell = new Set(
         members.filter((one) => problemOf(one.conditions) && one.downAs !== 'standby').map(({ id }) => id),
       );
-      return incidents.update(
-        db,
-        findings,
-        now,
-        (one) => one.category === 'node_unhealthy' && unwell.has(one.node_id ?? ''),
-      );
+      return incidents.update(db, findings, now, {
+        staysOpen: (one) => one.category === 'node_unhealthy' && unwell.has(one.node_id ?? ''),
+        // A runtime that keeps restarting answers now and then.
+        flickers: (gone) => gone.category === 'node_unhealthy' && gone.reason?.code === 'runtime_unreadable',
+      });
     },
   };
 }

@@ -27,7 +27,7 @@ export function duplicateKeys({ db }: Pick<Services, 'db'>): Reconciler {
         db,
         shared.flatMap((keys) => [sharedKeyFinding(keys), ...bootFindings(keys, stops)]),
         now,
-        ({ dedupe_key }) => dedupe_key.includes(AT_BOOT) || keyless.some((id) => dedupe_key.includes(id)),
+        { staysOpen: ({ dedupe_key: key }) => key.includes(AT_BOOT) || keyless.some((id) => key.includes(id)) },
       );
     },
   };
@@ -64,7 +64,7 @@ function bootFindings(keys: SharedKeys, stops: ReadonlyMap<string, string>): Fin
   return keys.holders.flatMap(({ nodeId, binaryName, name }) => {
     const at = stops.get(`${nodeId} ${binaryName}`);
     if (at === undefined) return [];
-    const advice = `${name} started at boot with it and may have signed, so its agent is stopping it. Check that exactly one node signs now, because none may be left, and whether the chain has recorded a double signature. Then disable the service on each other node and resolve this incident.`;
+    const advice = `${name} started at boot with it and may have signed, so its agent has been told to keep it stopped. Check that exactly one node signs now, because none may be left, and whether the chain has recorded a double signature. Then disable the service on each other node and resolve this incident.`;
     const finding = criticalFinding('duplicate_key', nodeId, whyOf(keys), advice, `${nodeId}${AT_BOOT}${at}`);
     return [{ ...finding, isAccepted: () => true }];
   });

@@ -107,7 +107,9 @@ it('pages for each start at boot that an agent has ended, until a person has res
   await old.report({ ...STOPPED, stoppedAtBootMs: 1n });
   const [alarm] = await alarms();
   expect(alarm).toMatchObject({ severity: 'critical', summary: expect.stringContaining('double signature') });
-  expect(alarm.summary, 'the stop may yet fail, or leave no signer').toMatch(/is stopping it.*none may be left/);
+  expect(alarm.summary, 'it may have exited, the stop may yet fail, or it may leave no signer').toMatch(
+    /told to keep it stopped.*none may be left/,
+  );
   await resolveIncident(fixture.db, { id: alarm.id, actor: 'key:ann' });
   expect(await alarms()).toEqual([]);
   await old.report({ ...STOPPED, stoppedAtBootMs: 2n });

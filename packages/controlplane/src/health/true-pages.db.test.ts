@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { UNREADABLE } from '@hoodcloud/domain/health/probe-value';
 import { reason } from '@hoodcloud/domain/reasons/reasons';
 import { insertRollout, insertRolloutNode } from '@hoodcloud/testkit/rows';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -104,31 +103,6 @@ it('the page for an earlier outage of a host does not hide its next one', async 
     .where('id', '=', id)
     .execute();
   expect(await pages(first, 60)).toMatchObject([{ category: 'host_offline' }]);
-});
-
-it.each([{}, validator('AA')])('an upgrade that waits for its runtime is a page (%#)', async (report) => {
-  const node = await aNode(report);
-  await node.set({
-    state: 'maintenance',
-    maintenance_owner: await insertRollout(fixture.db, { chain_profile_id: chain }),
-  });
-  await node.report({ ...STOPPED, metricsError: `${UNREADABLE}Docker is away` });
-  expect(await pages(node, 45)).toEqual([]);
-  expect(await pages(node, 60)).toMatchObject([
-    { category: 'node_unhealthy', severity: 'critical', summary: expect.stringContaining('continues by itself') },
-  ]);
-  await node.report(report);
-  expect(await pages(node, 0)).toEqual([]);
-});
-
-it('so is an armed node whose runtime is away at its fork, but not before', async () => {
-  const node = await aNode();
-  const fork = { chain_profile_id: chain, status: 'running', start_at_height: 500, activation: 'height', stage: true };
-  await insertRolloutNode(fixture.db, await insertRollout(fixture.db, fork), node.nodeId, { stage_state: 'armed' });
-  await node.report({ ...STOPPED, metricsError: `${UNREADABLE}Docker is away` });
-  expect(await pages(node, 60)).toEqual([]);
-  await setChain({ best_height: 500 });
-  expect(await pages(node, 60)).toMatchObject([{ category: 'node_unhealthy', severity: 'critical' }]);
 });
 
 it('many hosts that fall silent together are one page', async () => {

@@ -40,6 +40,17 @@ interface Scope {
   readonly namesRollout?: boolean;
 }
 
+/** Why a problem that is not found now may not be over. */
+interface Doubts {
+  /** Whether an incident outlasts its finding, because its end is not known or harm may have been done. */
+  readonly staysOpen?: (incident: StoredIncident) => boolean;
+  /** Whether a finding may only flicker. For a short gap, its incident then stays open and its time goes on counting. */
+  readonly flickers?: (gone: Finding) => boolean;
+}
+
+/** Several heartbeats. */
+const LONGEST_GAP_MS = 30_000;
+
 /**
  * Keeps one incident open, with a current text, for each problem that lasts, and resolves it when the problem is gone.
  * A new leader counts durations afresh, because what it could not observe must not page anybody.
@@ -47,26 +58,20 @@ interface Scope {
 export class LastingIncidents {
   readonly #scope: Scope;
   #foundSince = new Map<string, number>();
+  #lastFound: readonly { readonly finding: Finding; readonly at: number }[] = [];
 
   constructor(scope: Scope) {
     this.#scope = scope;
   }
 
-  /**
-   * @param staysOpen whether an incident outlasts its finding, because its end is not known or harm may have been done
-   * @returns how many incidents were opened or resolved
-   */
-  async update(
-    db: Db,
-    findings: readonly Finding[],
-    now: Date,
-    staysOpen: (incident: StoredIncident) => boolean = () => false,
-  ): Promise<number> {
+  /** @returns how many incidents were opened or resolved */
+  async update(db: Db, found: readonly Finding[], now: Date, { staysOpen, flickers }: Doubts = {}): Promise<number> {
+    const findings = flickers ? this.#bridgeGaps(found, now.getTime(), flickers) : found;
     const { actor, whenOver, namesRollout } = this.#scope;
     const open = await this.#loadOpen(db);
     const counting = findings.filter(({ isExcused }) => !isExcused);
     const current = new Set(findings.map(({ dedupeKey }) => dedupeKey));
-    const over = [...open.values()].filter((one) => !current.has(one.dedupe_key) && !staysOpen(one));
+    const over = [...open.values()].filter((one) => !current.has(one.dedupe_key) && !staysOpen?.(one));
     const due = await this.#due(db, counting, open, now.getTime());
     for (const finding of counting) {
       const known = open.get(finding.dedupeKey);
@@ -92,6 +97,15 @@ export class LastingIncidents {
     };
     if (due.length + over.length > 0) await (db.isTransaction ? write(db) : db.transaction().execute(write));
     return due.length + over.length;
+  }
+
+  #bridgeGaps(found: readonly Finding[], now: number, flickers: (gone: Finding) => boolean): Finding[] {
+    const keys = new Set(found.map(({ dedupeKey }) => dedupeKey));
+    const gone = this.#lastFound.filter(
+      ({ finding, at }) => !keys.has(finding.dedupeKey) && now - at < LONGEST_GAP_MS && flickers(finding),
+    );
+    this.#lastFound = [...gone, ...found.map((finding) => ({ finding, at: now }))];
+    return [...found, ...gone.map(({ finding }) => ({ ...finding, isPutOff: true }))];
   }
 
   async #due(

@@ -25,7 +25,7 @@ export async function watchStops(db: Db): Promise<number> {
   });
   const findings = (await overdueStops(db)).map(findingOf);
   const answered = await incidentsOfAnsweredCommands(db);
-  return incidents.update(db, findings, new Date(), ({ id }) => !answered.includes(id));
+  return incidents.update(db, findings, new Date(), { staysOpen: ({ id }) => !answered.includes(id) });
 }
 
 /** An expired command does not show whether the node stopped, so its incident stays open until a result arrives. */

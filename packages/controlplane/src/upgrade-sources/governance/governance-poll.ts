@@ -108,9 +108,9 @@ function endPoll({ db, watched, now }: PollContext, result: PollResult): Promise
     if (announcements) await recordAnnouncements(tx, { ...source, announcements });
     const subject = `plan:${watched.chain}`;
     const findings = disputes.map((one) => disagreementFinding(subject, one));
-    await disagreementsAbout(subject).update(tx, findings, now, ({ node_id }) =>
-      nodes.some(({ id, name }) => id === node_id && cursor.dissenters?.includes(name)),
-    );
+    await disagreementsAbout(subject).update(tx, findings, now, {
+      staysOpen: ({ node_id }) => nodes.some(({ id, name }) => id === node_id && cursor.dissenters?.includes(name)),
+    });
     const nextPollAt = new Date(now.getTime() + pauseMs);
     await recordSourcePoll(tx, {
       ...source,
