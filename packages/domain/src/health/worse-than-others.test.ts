@@ -196,6 +196,32 @@ describe('an unchanged validator that catches up after a cut', () => {
   });
 });
 
+describe('an unchanged validator that misses most blocks during the check of a sentry', () => {
+  const missing = (before, since) =>
+    check({
+      after: {},
+      policy: { isSentry: true },
+      bystandersAt: (at, start) => {
+        const blocks = Math.floor(at / 2);
+        const turns = (before.repeat(100) + since.repeat(blocks).slice(0, blocks)).slice(-100);
+        const signing = { unit: 'block', turns, status: 'not_signing', cause: 'it misses most blocks', keys: null };
+        return [{ name: 'val-1', height: 1_000 + blocks, signedAt: start, stillMs: 0, signing }];
+      },
+    });
+
+  test('does not hold up its own repair if it missed nearly as many before', () => {
+    expect(outcome(missing('SSSSSSMMMM', 'MMMMMMSSSS'))).toBe('healthy');
+  });
+
+  test.each([
+    ['signed all before', 'S', 'MMMMMMSSSS'],
+    ['missed a few before', 'SSSSSSSSSM', 'MMMMMMSSSS'],
+    ['signs none now', 'SSSSSSMMMM', 'M'],
+  ])('stalls the check if it %s', (_, before, since) => {
+    expect(outcome(missing(before, since))).toBe('stalled validator_cut_off');
+  });
+});
+
 test('a halt of the chain does not pass a sentry to which the validator has not come back', () => {
   const validatorDoubt = { code: 'validator_lost_peer', params: {} };
   expect(outcome(check({ after: {}, chainHaltsAt: 0, validatorDoubt }))).toBe('stalled validator_lost_peer');

@@ -1,7 +1,8 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
-import { compareMisses, missedOf, missedShare } from '../signing/miss-rate.ts';
+import { compareMisses, missedOf, missedShare, missesOften, RECENT_TURNS } from '../signing/miss-rate.ts';
+import type { Signing } from '../signing/signing.ts';
 import { hasLostKeys } from '../signing/signing-status.ts';
-import { missedInARow, type Turns, turnsFrom } from '../signing/turns.ts';
+import { MISS_LIMIT, missedInARow, type Turns, turnsFrom } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
 import { REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
 import type { Bystander, HealthInput, HealthReading } from './health-input.ts';
@@ -163,13 +164,15 @@ export function silencesValidator(
   const isBehind = ({ height, signing }: Bystander): boolean =>
     signing.unit === 'block' && (height ?? Infinity) + 2 < (last?.nodeHeight ?? last?.height ?? 0);
   const hasNoBlocks = (one: Bystander): boolean => one.stillMs >= STILL_MS && isBehind(one);
+  const hasStopped = ({ signing }: Bystander): boolean =>
+    signing.status === 'not_signing' && !missesAsBefore(signing, input);
   const isReturning = (one: Bystander): boolean => one.signing.status === 'unknown' && isBehind(one);
   // A validator that has caught up first shows the blocks that it missed while it was away.
   const dueSince = ({ signedAt, awayAt }: Bystander): number =>
     Math.max(signedAt, Math.min(awayAt ?? 0, signedAt + input.policy.catchUpMs));
   const silenced = (input.bystanders ?? [])
     .filter(({ signedAt, signing }) => signedAt >= stoppedAt(input) - STALL_TOLERANCE_MS && !hasLostKeys(signing))
-    .filter((one) => one.signing.status === 'not_signing' || hasNoBlocks(one) || isReturning(one))
+    .filter((one) => hasStopped(one) || hasNoBlocks(one) || isReturning(one))
     .sort((a, b) => dueSince(a) - dueSince(b));
   const victim = silenced.find(hasNoBlocks) ?? silenced[0];
   if (!last || !victim || isCatchingUp(last)) {
@@ -191,6 +194,15 @@ export function silencesValidator(
     hasNoBlocks: hasNoBlocks(victim),
     isCertain: input.now - silentSince >= RECONNECT_MS && hasHadTime(servesSince, input),
   };
+}
+
+/** A validator that was unwell before the node was stopped counts as not signing now and then, whatever that node does. */
+function missesAsBefore({ unit, turns }: Signing, input: HealthInput): boolean {
+  const intervalMs = input.chain.blockIntervalMs ?? input.baseline?.blockIntervalMs;
+  if (unit !== 'block' || !intervalMs || missedInARow(turns) >= 2 * MISS_LIMIT.block) return false;
+  const blocks = Math.ceil((input.now - stoppedAt(input)) / intervalMs);
+  const before = turns.slice(0, -blocks).slice(-RECENT_TURNS);
+  return missesOften(before) && compareMisses(turns.slice(-blocks), missedShare(before)) !== 'worse';
 }
 
 /** Whether a validator has had time to find a node that has served it since then. */

@@ -63,7 +63,7 @@ export const MANY_MISSES = 11;
 /** Chance seldom gives several misses in a row, so fewer of those show that something is wrong. */
 const SINGLE_MISS = /(?<!M)M(?!M)/g;
 
-const RECENT_TURNS = 40;
+export const RECENT_TURNS = 40;
 
 /**
  * Whether it still misses so many turns that it is unwell, whatever it did before. A share near the limit crosses it
