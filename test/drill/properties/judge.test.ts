@@ -203,6 +203,17 @@ const PLANTED = [
   ],
   ['page-invents-a-start', said({ incidents: [{ ...INCIDENT, node: 'old', summary: 'old started at boot with it' }] })],
   [
+    'page-invents-a-hung-stop',
+    (sample) => {
+      rpc(DOWN)(sample);
+      said({ incidents: [{ ...INCIDENT, node: 'rpc', category: 'stop_timed_out' }] })(sample);
+    },
+  ],
+  [
+    'page-takes-a-stop-for-a-crash',
+    said({ incidents: [{ ...INCIDENT, summary: 'forkd did not stay up: it was killed by signal 15' }] }),
+  ],
+  [
     'page-invents-a-halt',
     said({ incidents: [{ ...INCIDENT, summary: 'Nodes halt there without its release.' }] }),
     { fork: { height: 110, release: 'v1.0.1' } },

@@ -127,6 +127,20 @@ export const truePages: Property = {
         .filter(({ node, summary }) => summary.includes('started at boot') && !hasRunSinceFailover(now, node ?? ''))
         .map(({ id, summary }) => [id, `this node has not run since the failover: ${summary}`]),
   }),
+  'page-invents-a-hung-stop': whileHeard({
+    seconds: 0,
+    find: (now) =>
+      (now.sample.said?.incidents ?? [])
+        .filter(({ category, node }) => category === 'stop_timed_out' && now.past(node ?? '').upAt < now.sample.at - 10)
+        .map(({ id, summary }) => [id, `this node has no process: ${summary}`]),
+  }),
+  'page-takes-a-stop-for-a-crash': whileHeard({
+    seconds: 0,
+    find: ({ sample }) =>
+      (sample.said?.incidents ?? [])
+        .filter(({ summary }) => summary.includes('did not stay up: it was killed by signal 15'))
+        .map(({ id, summary }) => [id, `it was asked to stop: ${summary}`]),
+  }),
   'page-invents-a-halt': whileHeard({
     seconds: BRIEF_SECONDS,
     find: ({ sample: { said, nodes }, history: { fork } }) =>
