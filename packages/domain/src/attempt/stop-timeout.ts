@@ -12,7 +12,7 @@ export const STOPPING_STEPS = ['stop_node', 'start_node'] as const;
 export interface StopFacts {
   /** The agent's last progress note. */
   readonly note: string | null;
-  /** The undo began right after `stop_node`, so that step failed. */
+  /** The agent is of 0.1.0, which announced no capabilities, and its undo began right after `stop_node`. */
   readonly stopFailed?: boolean;
   /** The last heartbeat shows the service as running. */
   readonly active?: boolean;

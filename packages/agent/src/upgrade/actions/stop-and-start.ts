@@ -1,4 +1,5 @@
-import { AgentError } from '../../errors/agent-error.ts';
+import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
+import { AgentError, describeError } from '../../errors/agent-error.ts';
 import { startNewRelease } from '../../lifecycle/start-again.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
 import { requireRestartable, stopService, whyStaysDown } from '../../lifecycle/stop-service.ts';
@@ -73,11 +74,13 @@ export const stopNode: UpgradeAction = {
     const { state } = await runtime.status();
     // One that is running or starting never got the request to stop.
     // A runtime that has just returned needs a moment to see that the process has ended.
-    if (state === 'stopping')
-      await runtime
-        .waitUntilGone(AbortSignal.timeout(Math.min(budgets.stopMs, SETTLE_MS)))
-        .catch(() => waitOutStop(params));
-    else if (state !== 'running' && state !== 'starting') await runtime.waitUntilGone(new AbortController().signal);
+    if (state === 'stopping') {
+      const settled = AbortSignal.timeout(Math.min(budgets.stopMs, SETTLE_MS));
+      await runtime.waitUntilGone(settled).catch((error: unknown) => {
+        if (isOutageError(describeError(error).code)) throw error;
+        return waitOutStop(params);
+      });
+    } else if (state !== 'running' && state !== 'starting') await runtime.waitUntilGone(new AbortController().signal);
     await runtime.reloadDaemon(AbortSignal.timeout(budgets.reloadMs)); // after the files are back, before the start
     await startPrevious(params);
   },

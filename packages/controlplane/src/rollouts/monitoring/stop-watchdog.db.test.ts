@@ -21,10 +21,10 @@ const ignored = (): void => undefined;
 let scenes = 0;
 
 /** A node whose agent has begun to stop it. */
-async function stopping() {
+async function stopping(agent_capabilities = ['preflight']) {
   const { db } = api.database;
   const name = `slow-${++scenes}`;
-  const nodeId = await insertNode(db, { name, chain_profile_id: name });
+  const nodeId = await insertNode(db, { name, chain_profile_id: name, agent_capabilities });
   await db.updateTable('node_components').set({ active: false }).where('node_id', '=', nodeId).execute();
   const rolloutId = await insertRollout(db, { chain_profile_id: name, status: 'running' });
   const rowId = await insertRolloutNode(db, rolloutId, nodeId, { status: 'in_progress', attempt_count: 1 });
@@ -76,12 +76,17 @@ it.each([
 });
 
 it('raises it for 0.1.0, and keeps it open past the deadline until a result comes', async () => {
-  const { report, incidents, command } = await stopping();
+  const { report, incidents, command } = await stopping([]);
   expect(await report('ROLLBACKING', 'stop_node', 'undoing stop_node')).toMatchObject([{ status: 'open' }]);
   await command.set({ status: 'expired', ended_at: new Date() }).execute();
   expect(await incidents()).toMatchObject([{ status: 'open' }]);
   await command.set({ late_result: '{}' }).execute();
   expect(await incidents()).toMatchObject([{ status: 'resolved' }]);
+});
+
+it('does not raise it for a later agent whose stop has failed for another cause', async () => {
+  const { report } = await stopping();
+  expect(await report('ROLLBACKING', 'stop_node', 'undoing stop_node')).toEqual([]);
 });
 
 it('does not raise it again after a person has resolved it', async () => {

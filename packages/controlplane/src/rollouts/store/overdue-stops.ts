@@ -28,7 +28,7 @@ export async function overdueStops(db: Db, rolloutId?: string): Promise<OverdueS
     select c.id as "commandId", c.rollout_id as "rolloutId", c.node_id as "nodeId", n.name as "nodeName",
            r.binary_name as "binaryName", c.action_name as action, c.progress_note as note,
            coalesce(k.active, false) as active,
-           exists (select 1 from events e
+           n.agent_capabilities = '{}' and exists (select 1 from events e
                     where e.node_id = c.node_id and e.kind = 'node_upgrade_phase_changed'
                       and e.data @> jsonb_build_object('command_id', c.id, 'from', 'STOPPED', 'to', 'ROLLBACKING')
                   ) as "stopFailed"
