@@ -1,3 +1,4 @@
+import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
 import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
@@ -56,7 +57,7 @@ export async function startService(service: ManagedService, request: StartReques
   } catch (error) {
     if (cannotBeUndone(request.purpose) && describeError(error).code === 'key_replaced') return 'left_down';
     const hasEnded = isAutomatic && (isGone(error) || describeError(error).code === 'start_failed');
-    if (!hasEnded || !(await wasStoppedByHand(service).catch(isGone))) throw error;
+    if (!hasEnded || !(await wasStoppedByHand(service))) throw error;
     await service.set('stopped');
     return 'stopped_by_hand';
   } finally {
@@ -69,10 +70,18 @@ function cannotBeUndone(purpose: Purpose): boolean {
   return purpose === 'undo' || purpose === 'fork';
 }
 
-/** That is no fault of the release, unless it had crashed first. */
+/**
+ * That is no fault of the release, unless it had crashed first.
+ * @throws the outage of a runtime, which may itself have ended the node
+ */
 async function wasStoppedByHand(service: ManagedService): Promise<boolean> {
-  const { intent, status } = await service.peek(true);
-  return intent.state === 'stopped' && status.restarts === 0 && !status.held;
+  try {
+    const { intent, status } = await service.peek(true);
+    return intent.state === 'stopped' && status.restarts === 0 && !status.held;
+  } catch (error) {
+    if (isOutageError(describeError(error).code)) throw error;
+    return isGone(error);
+  }
 }
 
 async function tryStart(service: ManagedService, request: StartRequest, regained?: string): Promise<StartResult> {

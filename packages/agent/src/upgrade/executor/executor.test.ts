@@ -249,17 +249,34 @@ it('finishes its undo after an outage of the runtime that began just before the 
   expect(host.snapshot()).toBe(before);
 });
 
-it('does not call a stop overdue whose end an outage has only hidden', async () => {
+it.each([0, 1])('does not call a stop overdue whose end an outage and %s more have only hidden', async (more) => {
   const { host, attempt, run } = scene();
+  let outages = more;
   const runtime = new FakeRuntime(host, (call) => {
-    if (call !== 'stop') return;
-    Object.assign(host, { wanted: false, stopping: true });
+    if (call === 'stop') Object.assign(host, { wanted: false, stopping: true });
+    else if (call !== 'waitUntilGone' || outages-- <= 0) return;
     throw new RuntimeOutage('engine_unreachable', 'it is away');
   });
   const notes = [];
   const params = { ...attempt, runtime, service: servicesInMemory()(runtime) };
   expect(await run({ params, onProgress: ({ note }) => notes.push(note) })).toBe('rolled_back');
   expect(notes.filter((note) => isStopOverdue({ note }))).toEqual([]);
+});
+
+it.each([
+  ['the new release', 'runs', 1, 'completed'],
+  ['the old release in an undo', 'crashes', 2, 'rolled_back'],
+])('starts %s again if it has ended because its runtime was going down', async (_, newBehaviour, start, outcome) => {
+  const { host, attempt, run } = scene({ newBehaviour });
+  let [starts, unanswered] = [0, 0];
+  const runtime = new FakeRuntime(host, (call) => {
+    if (call === 'status' && unanswered-- > 0) throw new RuntimeOutage('engine_unreachable', 'it is away');
+    if (call !== 'start' || ++starts !== start) return;
+    unanswered = 1;
+    throw new AgentError('start_failed', 'it was killed by signal 15');
+  });
+  expect(await run({ params: { ...attempt, runtime, service: servicesInMemory()(runtime) } })).toBe(outcome);
+  expect(host.process).not.toBeNull();
 });
 
 it('does not undo what it found done already', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { StartEvaluator } from './start-watch.ts';
+import { StartEvaluator, watchStart } from './start-watch.ts';
 
 const RUNNING = {
   Status: 'running',
@@ -37,5 +37,22 @@ describe('the start of a container', () => {
     const evaluate = new StartEvaluator(1000);
     expect(evaluate.evaluate({ State: RUNNING, RestartCount: 0 }, 0)).toEqual({ kind: 'wait' });
     expect(evaluate.evaluate({ State: RUNNING, RestartCount: 0 }, 1000)).toEqual({ kind: 'stable' });
+  });
+});
+
+describe('a container that has ended during its start', () => {
+  const AGAIN = { ...RUNNING, StartedAt: '2026-01-01T00:00:20Z' };
+
+  it.each([
+    ['stays down has failed', 143, null, 'start_failed'],
+    ['is restarted by its policy has failed', 143, { State: AGAIN, RestartCount: 1 }, 'start_failed'],
+    ['is started by somebody after a crash has failed', 2, { State: AGAIN, RestartCount: 0 }, 'start_failed'],
+    ['comes back with Docker has not failed', 143, { State: AGAIN, RestartCount: 0 }, 'engine_unreachable'],
+  ])('and %s', async (_, ExitCode, next, code) => {
+    const ended = { State: { ...RUNNING, Running: false, ExitCode }, RestartCount: 0 };
+    const samples = [ended, next ?? ended];
+    const options = { stableMs: 1000, toleratedRestarts: 0, restartsBefore: 0, signal: AbortSignal.timeout(20_000) };
+    const [look, errorLine, hasProcess] = [async () => samples.shift(), async () => undefined, async () => true];
+    await expect(watchStart('node', look, options, errorLine, hasProcess)).rejects.toMatchObject({ code });
   });
 });

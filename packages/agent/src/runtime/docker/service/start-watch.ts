@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StartOptions } from '../../contract/runtime-adapter.ts';
+import { RuntimeOutage, type StartOptions } from '../../contract/runtime-adapter.ts';
 import { restartedBy, type StartVerdict, startFailed } from '../../service/error-line.ts';
 import type { ContainerView } from '../api/docker-api.ts';
 import { describeEnd } from './container-state.ts';
@@ -53,7 +53,7 @@ export class StartEvaluator {
  * Polls until the start is stable.
  * @param errorLine returns the log line that best explains why the node exited
  * @param hasProcess a busy Docker reports a container as running for seconds after its process has exited
- * @throws RuntimeError `start_failed` with the cause, also when the signal aborts first
+ * @throws RuntimeError `start_failed` with the cause, also when the signal aborts first; RuntimeOutage if Docker has restarted
  */
 export async function watchStart(
   service: string,
@@ -68,8 +68,25 @@ export async function watchStart(
     const nowMs = performance.now();
     const verdict = evaluate.evaluate(sample, nowMs);
     if (verdict.kind === 'stable' && (await hasProcess(sample))) return;
-    if (verdict.kind === 'failed') throw startFailed(service, verdict.cause, await errorLine());
+    if (verdict.kind === 'failed') {
+      const said = await errorLine();
+      if (mayHaveBeenStopped(sample) && wasStartedAnew(sample, await look()))
+        throw new RuntimeOutage('engine_unreachable', `${service} was stopped and started, as by a restart of Docker`);
+      throw startFailed(service, verdict.cause, said);
+    }
     if (signal.aborted) throw startFailed(service, 'it did not become stable within the start timeout');
     await sleep(evaluate.pauseMs(nowMs));
   }
+}
+
+/** A clean exit, SIGKILL after Docker's own timeout, and SIGTERM. */
+const STOP_EXIT_CODES: readonly number[] = [0, 137, 143];
+
+function mayHaveBeenStopped({ State }: StatusSample): boolean {
+  return !State.Running && !State.OOMKilled && STOP_EXIT_CODES.includes(State.ExitCode);
+}
+
+/** Docker stops its containers while it still answers, and does not count their start after its return as a restart. */
+function wasStartedAnew(ended: StatusSample, { State, RestartCount }: StatusSample): boolean {
+  return State.StartedAt !== ended.State.StartedAt && RestartCount === 0;
 }
