@@ -72,3 +72,17 @@ it.each([
     expect(page.summary).toContain(rollouts[whose]);
   },
 );
+
+it.each([
+  ['names no upgrade that had left it running', null, false],
+  ['names the upgrade that has left it stopped', 'left_stopped', true],
+])('the page for a validator that somebody has stopped %s', async (_, status_reason, isNamed) => {
+  const chain = randomUUID();
+  const node = await reportingNode(fixture, { chain });
+  const rollout = await upgraded(chain, node, 600);
+  await fixture.db.updateTable('rollout_nodes').set({ status_reason }).where('rollout_id', '=', rollout).execute();
+  await node.report(signs('SS'));
+  await node.report({ active: false, mainPid: 0, stopped: true, ...signs('SS', { currentTurn: undefined }) });
+  const [page] = await node.incidents();
+  expect(page.summary.includes(rollout)).toBe(isNamed);
+});
