@@ -95,3 +95,8 @@ it.each(['agent_offline', 'command_undelivered', 'agent_silent', 'heartbeats_sto
     expect(WAITING_REASONS[code].next).toContain('hoodctl rollout skip');
   },
 );
+
+it('a canary that has failed through no fault of the release can be retried', () => {
+  const { next, withoutRollback } = WAITING_REASONS.canary_failed;
+  for (const advice of [next, withoutRollback]) expect(advice).toContain('hoodctl rollout retry');
+});

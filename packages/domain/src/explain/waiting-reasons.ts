@@ -91,7 +91,7 @@ export const WAITING_REASONS = {
   canary_observation: { from: 'batches', next: NOTHING },
   waiting_for_approval: { from: 'batches', next: 'Check the canaries, then approve (hoodctl rollout approve).' },
   second_person_needed: { from: 'batches', next: 'Ask a colleague to approve it with a key of their own.' },
-  canary_failed: { from: 'batches', ...CANARY },
+  canary_failed: { from: 'batches', ...INVESTIGATE },
   canary_not_proven: { from: 'batches', ...CANARY },
   canary_unhealthy: { from: 'batches', ...CANARY },
   // gates
