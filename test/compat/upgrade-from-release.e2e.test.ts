@@ -80,8 +80,8 @@ describe.each(RELEASES)('what %s stored', { concurrent }, (release) => {
     });
 
     it('returns every field that the release returned, with the same value', async () => {
-      // One late probe makes a node's health unknown until the next.
-      await expect.poll(() => lostAnswers(answers, site.hoodctl), { timeout: 60_000, interval: 2_000 }).toEqual([]);
+      // One late probe makes a node's health unknown until the next. On a busy machine a round takes half a minute.
+      await expect.poll(() => lostAnswers(answers, site.hoodctl), { timeout: 180_000, interval: 2_000 }).toEqual([]);
     });
   });
 
