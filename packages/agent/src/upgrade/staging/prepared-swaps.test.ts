@@ -56,7 +56,9 @@ async function agent(adapter = {}) {
   const environment = { store, log: pino({ level: 'silent' }), faultPoint: async () => undefined, now };
   const runtime = new FakeRuntime(host, (method) => {
     calls.push(method);
-    if (method === failing) throw new Error(`${method} fails`);
+    if (method !== failing) return;
+    later += 30_000; // a swap repeats a failed step for 90 s
+    throw new Error(`${method} fails`);
   });
   const component = {
     binaryName: 'node',
