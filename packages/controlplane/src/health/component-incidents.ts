@@ -57,7 +57,10 @@ export function componentIncidents({ db }: Services): Reconciler {
         ...driftFinding(suspect),
       ]);
       const unreadable = new Set(suspects.flatMap(({ nodeId, isUnreadable }) => (isUnreadable ? nodeId : [])));
-      return incidents.update(db, findings, now, { flickers: ({ nodeId }) => unreadable.has(nodeId ?? '') });
+      return incidents.update(db, findings, now, {
+        staysOpen: ({ node_id }) => unreadable.has(node_id ?? ''),
+        flickers: ({ nodeId }) => unreadable.has(nodeId ?? ''),
+      });
     },
   };
 }

@@ -100,7 +100,7 @@ function waitingUpgrade(db: Db, { id, name }: Suspect, why: Reason): Finding {
     severity: 'critical',
     nodeId: id,
     dedupeKey: `node_unhealthy:${id}:critical`,
-    summary: `${name} may be down in the middle of an upgrade. ${messageOf(why)} Repair that runtime, such as systemd or Docker. The upgrade then continues by itself.`,
+    summary: `${name} may be down in the middle of an upgrade. ${messageOf(why)} If that runtime, such as systemd or Docker, is still away, repair it. Once it answers, leave it alone: the upgrade continues by itself.`,
     reason: why,
     lastsMs: RUNTIME_AWAY_MS,
     isAccepted: async (resolved) => !(await wasHealthySince(db, resolved)),

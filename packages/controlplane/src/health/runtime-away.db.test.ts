@@ -88,6 +88,24 @@ it.each([
   expect(incidents).toMatchObject([{ severity: 'critical', status: 'open' }]);
 });
 
+it.each([
+  ['crash_loop', { ...DOWN, crashed: true }],
+  ['duplicate_instance', { otherInstances: ['pid 7'] }],
+])('a runtime that stays away does not resolve %s, but its good news does', async (category, problem) => {
+  const node = await aNode();
+  const statuses = async (reports) =>
+    (await after(node, reports)).filter((one) => one.category === category).map(({ status }) => status);
+  const reports = Object.entries({ 0: problem, 60: problem, 70: AWAY, 120: AWAY });
+  expect(await statuses(reports.map(([second, report]) => [Number(second), report]))).toEqual(['open']);
+  expect(await statuses([[0, AWAY]])).toEqual(['open']);
+  expect(await statuses([[0, {}]])).toEqual(['resolved']);
+});
+
+it('asks for no second restart of a runtime that is back', async () => {
+  const incidents = await after(await aNodeInAnUpgrade(), [...flickering(60), [70, DOWN], [110, DOWN]]);
+  expect(incidents).toMatchObject([{ status: 'open', summary: expect.stringContaining('leave it alone') }]);
+});
+
 it('that page ends when the runtime has answered for half a minute', async () => {
   const reports = [...flickering(60), [70, {}], [90, {}]];
   expect(await after(await aNodeInAnUpgrade(), reports)).toMatchObject([{ status: 'resolved' }]);
