@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
 import { pino } from 'pino';
 import { componentFor, sharedByAdapters } from '../components/component-adapters.ts';
 import type { AgentConfig, ComponentConfig } from '../config/agent-config.ts';
-import { AgentError } from '../errors/agent-error.ts';
+import { AgentError, isOutage } from '../errors/agent-error.ts';
 import type { ManagedService } from '../lifecycle/managed-service.ts';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
@@ -68,7 +67,7 @@ export async function nodeStop(
 ): Promise<void> {
   const service = serviceNamed(config, binaryName);
   await stopComponent(config, service, { endsSupervisor: supervisorToo }, say).catch(async (error: unknown) => {
-    if (!(error instanceof AgentError) || !isOutageError(error.code) || (await service.shouldRun())) throw error;
+    if (!isOutage(error) || (await service.shouldRun())) throw error;
     const recorded =
       'The stop is recorded, so the agent does not start the node. But it may be running, and its service manager may start it when that is back';
     throw new AgentError(error.code, `${error.message.replace(/\.$/, '')}. ${recorded}`, { cause: error });

@@ -1,4 +1,4 @@
-import type { AgentErrorCode } from '@hoodcloud/domain/attempt/failure-class';
+import { type AgentErrorCode, isOutageError } from '@hoodcloud/domain/attempt/failure-class';
 import { maskUrlSecrets } from '@hoodcloud/domain/release/masked-urls';
 
 /** An operation on the host failed. `code` is stable, and `message` is shown to the operator and logged. */
@@ -18,6 +18,11 @@ export function describeError(error: unknown): { code: string; message: string }
   if (error instanceof Error)
     return { code: errnoOf(error)?.toLowerCase() ?? 'internal_error', message: error.message };
   return { code: 'internal_error', message: String(error) };
+}
+
+/** Whether the service manager or the container engine did not answer. */
+export function isOutage(error: unknown): error is AgentError {
+  return error instanceof AgentError && isOutageError(error.code);
 }
 
 /** The `errno` name of a failed system call (`ENOENT`), null when the error is of another kind. */

@@ -1,8 +1,7 @@
-import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
 import { applies, type Purpose } from '@hoodcloud/domain/guards/guard-table';
 import { shouldRun, whyDown } from '@hoodcloud/domain/guards/run-intent';
 import type { StartBan } from '@hoodcloud/domain/guards/start-ban';
-import { AgentError, describeError } from '../errors/agent-error.ts';
+import { AgentError, describeError, isOutage } from '../errors/agent-error.ts';
 import { bootId } from '../host/process-table.ts';
 import { isGone, type RuntimeStatus } from '../runtime/contract/runtime-adapter.ts';
 import { type DoubleSignCheck, pastDoubleSignCheck } from './double-sign-check.ts';
@@ -79,7 +78,7 @@ async function wasStoppedByHand(service: ManagedService): Promise<boolean> {
     const { intent, status } = await service.peek(true);
     return intent.state === 'stopped' && status.restarts === 0 && !status.held;
   } catch (error) {
-    if (isOutageError(describeError(error).code)) throw error;
+    if (isOutage(error)) throw error;
     return isGone(error);
   }
 }

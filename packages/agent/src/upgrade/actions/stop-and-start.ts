@@ -1,5 +1,4 @@
-import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
-import { AgentError, describeError } from '../../errors/agent-error.ts';
+import { AgentError, isOutage } from '../../errors/agent-error.ts';
 import { startNewRelease } from '../../lifecycle/start-again.ts';
 import { startService, startTimeoutMs } from '../../lifecycle/start-service.ts';
 import { requireRestartable, stopService, whyStaysDown } from '../../lifecycle/stop-service.ts';
@@ -70,14 +69,14 @@ export const stopNode: UpgradeAction = {
   precondition: requireStopConditions,
   execute: (params) => stopService(params.service, params),
   compensate: async (params) => {
-    const { runtime, budgets } = params;
+    const { runtime, budgets, elapsedMs = 0 } = params;
     const { state } = await runtime.status();
     // One that is running or starting never got the request to stop.
-    // A runtime that has just returned needs a moment to see that the process has ended.
     if (state === 'stopping') {
-      const settled = AbortSignal.timeout(Math.min(budgets.stopMs, SETTLE_MS));
-      await runtime.waitUntilGone(settled).catch((error: unknown) => {
-        if (isOutageError(describeError(error).code)) throw error;
+      // An outage ends the step before its timeout, and the runtime then needs a moment to see that the process has ended.
+      const leftMs = Math.max(budgets.stopMs - elapsedMs, Math.min(budgets.stopMs, SETTLE_MS));
+      await runtime.waitUntilGone(AbortSignal.timeout(Math.ceil(leftMs))).catch((error: unknown) => {
+        if (isOutage(error)) throw error;
         return waitOutStop(params);
       });
     } else if (state !== 'running' && state !== 'starting') await runtime.waitUntilGone(new AbortController().signal);

@@ -121,6 +121,8 @@ export interface ActionParams {
    * and someone may have started the node since.
    */
   readonly inDoubt: boolean;
+  /** In an undo: how long ago the action itself began. */
+  readonly elapsedMs?: number;
   /** Keeps what an action learned in the attempt's record, written with the action's result. */
   readonly learn: (
     learned: Partial<

@@ -1,6 +1,6 @@
 import { isStopOverdue } from '@hoodcloud/domain/attempt/stop-timeout';
 import { UPGRADE_ACTION_NAMES } from '@hoodcloud/domain/state/upgrade-phase';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { AgentError } from '../../errors/agent-error.ts';
 import { checksumOf } from '../../host/file-hash.ts';
 import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
@@ -277,6 +277,25 @@ it.each([
   });
   expect(await run({ params: { ...attempt, runtime, service: servicesInMemory()(runtime) } })).toBe(outcome);
   expect(host.process).not.toBeNull();
+});
+
+it.each([
+  [60_000, 240_000],
+  [295_000, 10_000],
+])('after an outage of %s ms, a stop has %s ms left before it is overdue', async (outageMs, leftMs) => {
+  const { host, attempt, run } = scene({ budgets: { stopMs: 300_000 } });
+  using timeout = vi.spyOn(AbortSignal, 'timeout');
+  let nowMs = 0;
+  let waitsMs = 0;
+  const runtime = new FakeRuntime(host, (call) => {
+    if (call === 'waitUntilGone') waitsMs ||= timeout.mock.lastCall[0];
+    if (call !== 'stop') return;
+    Object.assign(host, { wanted: false, stopping: true });
+    nowMs += outageMs;
+    throw new RuntimeOutage('engine_unreachable', 'it is away');
+  });
+  await run({ params: { ...attempt, runtime, service: servicesInMemory()(runtime) }, now: () => nowMs });
+  expect(waitsMs).toBe(leftMs);
 });
 
 it('does not undo what it found done already', async () => {

@@ -255,7 +255,9 @@ function undo(execution: Execution, action: UpgradeAction): Promise<void> {
     const full = paramsOf(execution, action, signal, true);
     full.onProgress(0, `undoing ${action.name}`);
     void execution.faultPoint(`during-undo:${action.name}`);
-    await action.compensate(full);
+    // The clock may be set back.
+    const elapsedMs = Math.max(0, execution.now() - (entryOf(execution, action)?.startedAtMs ?? 0));
+    await action.compensate({ ...full, elapsedMs });
   });
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOutageError } from '@hoodcloud/domain/attempt/failure-class';
-import { describeError } from '../../errors/agent-error.ts';
+import { describeError, isOutage } from '../../errors/agent-error.ts';
 import type { ManagedService } from '../../lifecycle/managed-service.ts';
 import { RuntimeOutage } from '../../runtime/contract/runtime-adapter.ts';
 
@@ -57,9 +57,6 @@ export class Patience {
   }
 
   #isRuntimeSilent(): Promise<boolean> {
-    return this.#service.parts.runtime.status().then(
-      () => false,
-      (error: unknown) => isOutageError(describeError(error).code),
-    );
+    return this.#service.parts.runtime.status().then(() => false, isOutage);
   }
 }
