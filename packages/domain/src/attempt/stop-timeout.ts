@@ -13,7 +13,7 @@ export interface StopFacts {
   /** The agent's last progress note. */
   readonly note: string | null;
   /** The agent is of 0.1.0, which announced no capabilities, and its undo began right after `stop_node`. */
-  readonly stopFailed?: boolean;
+  readonly oldAgentFailedStop?: boolean;
   /** The last heartbeat shows the service as running. */
   readonly active?: boolean;
 }
@@ -24,8 +24,8 @@ export function stopOverdueNote(service: string): string {
 }
 
 /** Whether the agent is waiting for a stop that has outlasted its timeout. */
-export function isStopOverdue({ note, stopFailed = false, active = false }: StopFacts): boolean {
+export function isStopOverdue({ note, oldAgentFailedStop = false, active = false }: StopFacts): boolean {
   if (note === null) return false;
   if (note.includes(OVERDUE) || note.includes(OVERDUE_0_1_0)) return true;
-  return stopFailed && !active && UNDOING_STOP_0_1_0.includes(note);
+  return oldAgentFailedStop && !active && UNDOING_STOP_0_1_0.includes(note);
 }

@@ -14,7 +14,7 @@ export interface OverdueStop {
 
 interface UndoRow extends OverdueStop {
   readonly note: string | null;
-  readonly stopFailed: boolean;
+  readonly oldAgentFailedStop: boolean;
   readonly active: boolean;
 }
 
@@ -31,7 +31,7 @@ export async function overdueStops(db: Db, rolloutId?: string): Promise<OverdueS
            n.agent_capabilities = '{}' and exists (select 1 from events e
                     where e.node_id = c.node_id and e.kind = 'node_upgrade_phase_changed'
                       and e.data @> jsonb_build_object('command_id', c.id, 'from', 'STOPPED', 'to', 'ROLLBACKING')
-                  ) as "stopFailed"
+                  ) as "oldAgentFailedStop"
       from agent_commands c
       join rollout_nodes rn on rn.id = c.rollout_node_id
       join rollouts r on r.id = c.rollout_id
