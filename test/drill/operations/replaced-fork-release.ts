@@ -6,7 +6,7 @@ export const operation: Operation = {
   releases: ALL_RELEASES,
   isFork: true,
   async perform(run, kind, reach) {
-    const height = await passPlan(run, 55);
+    const height = await passPlan(run, 65 + run.delayBlocks);
     await arm(run, height, 'v2.0.0', 'good');
     await reach('before');
     await arm(run, height, 'v2.0.1', kind);

@@ -43,7 +43,10 @@ export async function play(
       defer: (step) => cleanUp.push(step),
     });
     const run = new Run(fleet, history);
-    for (const { delaySeconds = 0 } of strikes) run.patienceSeconds += delaySeconds;
+    for (const { delaySeconds = 0, delayBlocks = 0 } of strikes) {
+      run.patienceSeconds += delaySeconds;
+      run.delayBlocks += delayBlocks;
+    }
     cleanUp.push(async () => {
       run.end();
       for (const host of [fleet.server.host, ...fleet.ours]) {

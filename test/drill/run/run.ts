@@ -31,6 +31,8 @@ export class Run {
   subject: 'rollout' | 'group' = 'rollout';
   /** How long the operator watches a command before turning to the manual, unless its rollout is moving. */
   patienceSeconds = 420;
+  /** The blocks that disturbances need before a fork that is already planned. */
+  delayBlocks = 0;
   readonly #startedMs = performance.now();
   readonly #ended = new AbortController();
   #said: Said | null = null;

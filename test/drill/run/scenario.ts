@@ -46,6 +46,8 @@ export interface Disturbance extends Part {
   readonly seconds?: number;
   /** For how much longer the operator must watch to see the command's end. */
   readonly delaySeconds?: number;
+  /** How much later a fork must come that is already planned when the disturbance begins. */
+  readonly delayBlocks?: number;
   /** @returns what ends it, if anything */
   begin(run: Run, host: Host): Promise<(() => Promise<unknown>) | undefined>;
 }
