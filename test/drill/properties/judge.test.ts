@@ -146,6 +146,13 @@ const PLANTED = [
   ['missed-blocks-hidden', costlySwap('xxxx'), {}, span('blind')],
   ['called-halted', undefined, command({ exitCode: 3, output: 'Paused. The chain has been halted at height 7.' })],
   ['paged-as-halted', said({ incidents: [{ ...INCIDENT, category: 'chain_halted' }] })],
+  [
+    'paged-below-our-nodes',
+    (sample) => {
+      const page = { ...INCIDENT, category: 'chain_halted', summary: 'No node has seen a block above 105.' };
+      if (sample.at === 100) said({ incidents: [page] })(sample);
+    },
+  ],
   ['wrong-metrics', said({ incidentsInMetrics: 1 })],
   ['false-success', undefined, command({ exitCode: 0, goal: { nodes: ['rpc'], state: { release: 'v1.0.2' } } })],
   ['false-failure', undefined, command({ exitCode: 3, goal: { nodes: [], state: {} } }), span('disturbed')],

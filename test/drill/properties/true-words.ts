@@ -144,6 +144,18 @@ export const trueWords: Property = {
       return page && isSeen() && !hasEverHalted(now) ? [['chain', `one of our nodes follows it: ${page.summary}`]] : [];
     },
   }),
+  'paged-below-our-nodes': whileHeard({
+    seconds: 0,
+    find: ({ sample: { said, at }, previous, history }) => {
+      const page = said?.incidents.find(({ category }) => category === 'chain_halted');
+      // An open page takes its time to end.
+      if (!page || previous?.sample.said?.incidents.some(({ id }) => id === page.id) !== false) return [];
+      const named = Number(/block above (\d+)/.exec(page.summary)?.[1]);
+      const earlier = history.samples.findLast((one) => one.at <= at - NOTICE_SECONDS / 2);
+      const above = Object.values(earlier?.nodes ?? {}).filter(({ height }) => (height ?? 0) > named);
+      return above.length >= 2 ? [['chain', `${above.length} of our nodes are further: ${page.summary}`]] : [];
+    },
+  }),
   'wrong-metrics': whileHeard({
     seconds: NOTICE_SECONDS,
     find: ({ sample: { said } }) => {

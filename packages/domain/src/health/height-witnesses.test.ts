@@ -55,6 +55,15 @@ test.each<[string, HeightWitness[], number, boolean]>([
   ],
   ['two nodes that a rollout restarts', [stuck(60, restarting), stuck(60, restarting), moving(70)], 70, false],
   ['nodes that all catch up', [moving(5, syncing), moving(7, syncing)], 5, true],
+  ['five that catch up, far apart', [134, 155, 177, 200, 201].map((one) => moving(one, syncing)), 200, true],
+  ['the same, one on another network', [134, 155, 177, 200, 9000].map((one) => moving(one, syncing)), 200, true],
+  [
+    'a stuck node that four have passed',
+    [stuck(60), ...[70, 80, 200, 201].map((one) => moving(one, syncing))],
+    200,
+    true,
+  ],
+  ['five at the head, two of them far ahead', [60, 60, 61, 9000, 9000].map((one) => moving(one)), 61, true],
 ])('the height of a chain with %s', (_, nodes, height, isConfirmed) => {
   expect(agreedHeight(nodes, clock)).toEqual({ height, isConfirmed });
 });

@@ -54,7 +54,11 @@ export function agreedHeight(nodes: readonly HeightWitness[], clock: WitnessCloc
   const passing = nodes.filter((one) => !voters.includes(one) && isMoving(one, clock) && one.height > ofAll);
   const moving = atHead.length >= 2 ? atHead : [...atHead, ...passing];
   const isEnough = moving.length >= 2 || nodes.length + reference.length <= 2;
-  const height = Math.max(ofAll, medianOf((isEnough ? moving : []).map(heightOf)) ?? 0);
+  // Those that catch up may be far apart, and the two that are furthest know most about the chain.
+  const leading = moving.some((one) => 'isSyncing' in one && one.isSyncing)
+    ? moving.toSorted((a, b) => b.height - a.height).slice(0, 2)
+    : moving;
+  const height = Math.max(ofAll, medianOf((isEnough ? leading : []).map(heightOf)) ?? 0);
   return { height, isConfirmed: [...voters, ...passing].filter((one) => one.height >= height).length >= 2 };
 }
 
