@@ -13,6 +13,8 @@ export const STALL_TOLERANCE_MS = 30_000;
 export const REDIAL_MS = 120_000;
 /** This many missed blocks are a stall. */
 export const MISSED_BLOCKS = 3;
+/** A lag is worth waiting for from here on. */
+export const NOTABLE_LAG = { blocks: 2, ms: 6_000 } as const;
 
 /**
  * The baseline from a component's last readings before it was stopped, in any order.
@@ -21,9 +23,13 @@ export const MISSED_BLOCKS = 3;
 export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalMs: number | null): Baseline {
   const sorted = readings.toSorted((a, b) => a.receivedAt - b.receivedAt);
   const vote = (holds: (reading: HealthReading) => boolean | null) => majority(sorted.map(holds));
+  const synced = vote(({ syncStatus, lagging }) =>
+    syncStatus === 'unknown' ? null : syncStatus === 'synced' && !lagging,
+  );
   return {
     healthy: vote(({ applicationHealth }) => (applicationHealth === 'unknown' ? null : applicationHealth === 'ok')),
-    synced: vote(({ syncStatus, lagging }) => (syncStatus === 'unknown' ? null : syncStatus === 'synced' && !lagging)),
+    synced,
+    ...(synced === false && { keptPace: lostNoGround(sorted) }),
     ready: vote(({ ready }) => ready),
     runtimeHealthy: vote(({ runtimeHealth = null }) =>
       runtimeHealth === null || runtimeHealth === 'starting' ? null : runtimeHealth === 'healthy',
@@ -37,6 +43,22 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
     network: sorted.findLast(({ network }) => network)?.network ?? null,
     signing: signingBaseline(sorted.flatMap(({ signing }) => signing ?? [])),
   };
+}
+
+/** Whether a node followed its chain before its upgrade, at the head or behind it, so that losing ground is news. */
+export function hadKeptPace(baseline: Baseline | null): boolean {
+  return baseline?.synced === true || baseline?.keptPace === true;
+}
+
+/** Measured up to its last new block, because a node that has halted for a fork has stood still since. */
+function lostNoGround(readings: readonly HealthReading[]): boolean {
+  const grewAt = growthTimes(readings).at(-1);
+  const last = readings.find(({ receivedAt }) => receivedAt === grewAt);
+  if (!last) return false;
+  const life = readings.filter(({ mainPid, height }) => mainPid === last.mainPid && height);
+  const first = life.findLast(({ receivedAt }) => receivedAt <= last.receivedAt - STALL_TOLERANCE_MS) ?? life[0];
+  const lost = (field: 'lag' | 'headDelayMs'): number => (last[field] ?? 0) - (first?.[field] ?? 0);
+  return lost('lag') <= NOTABLE_LAG.blocks && lost('headDelayMs') < NOTABLE_LAG.ms / 2;
 }
 
 /** A validator in the active set must sign afterwards, unless it had long stopped. A short outage is no excuse. */

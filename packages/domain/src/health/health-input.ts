@@ -86,6 +86,8 @@ export interface Baseline {
   readonly height?: number | null;
   readonly network?: string | null;
   readonly signing?: SigningBaseline | null;
+  /** Only if it was not synced: it applied blocks at least as fast as its chain made them. */
+  readonly keptPace?: boolean;
 }
 
 /** Who a node was before its upgrade, and whether it signed. */

@@ -97,8 +97,15 @@ test.each([
       const running = { active: true, mainPid: 1, applicationHealth: 'ok', ready: null, ...behind };
       return { ...running, height: 5 + blocks, headDelayMs: (90 + seconds) * 1000, receivedAt: (beat + 1) * 10_000 };
     });
+    const wasBehind = (keptPace) => ({ baseline: { synced: false, keptPace }, readings, now: 120_000 });
     expect(watch('', { readings, now: 120_000 })).toBe(expected);
+    expect(watch('', wasBehind(true))).toBe(expected);
+    expect(watch('', wasBehind(false))).toBe('well');
   }
+});
+
+test('a node that was catching up before its upgrade may be synced only now and then', () => {
+  expect(watch('..bbbbbbb', { baseline: { synced: false, keptPace: true } })).toBe('well');
 });
 
 test('one crash is a regression, and lag that unchanged nodes share is not', () => {

@@ -1,6 +1,6 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { hasLostKeys, isSigningFault } from '../signing/signing-status.ts';
-import { withKnownStanding, withTakeover } from './baseline.ts';
+import { hadKeptPace, withKnownStanding, withTakeover } from './baseline.ts';
 import { newRestarts } from './failed-criteria.ts';
 import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
@@ -118,10 +118,10 @@ const FINDERS: Readonly<Record<Trouble, (reading: HealthReading, input: WatchInp
     const { syncStatus, lagging, height, receivedAt, mainPid } = reading;
     if (syncStatus === 'stalled')
       return baseline?.heightGrowing ? reason('sync_stalled', { height: height ?? 'unknown' }) : null;
-    if (!baseline?.synced || (syncStatus !== 'syncing' && !lagging)) return null;
+    if (!hadKeptPace(baseline) || (syncStatus !== 'syncing' && !lagging)) return null;
     const earlier = readings.filter((one) => one.receivedAt < receivedAt && one.mainPid === mainPid);
     // A process that has not caught up since its start has a longer timeout, unless it is too slow ever to do so.
-    const wasSynced = earlier.some((one) => one.syncStatus === 'synced' && !one.lagging);
+    const wasSynced = baseline?.synced && earlier.some((one) => one.syncStatus === 'synced' && !one.lagging);
     return wasSynced || appliesOlderBlocks(reading, earlier) ? reason('fell_behind') : null;
   },
   health: (reading, input) => {

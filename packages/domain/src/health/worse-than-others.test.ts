@@ -26,8 +26,7 @@ describe('a node that calls itself synced', () => {
     expect(behindBy(() => 10).at).toBe(61);
   });
 
-  test('is not failed for a lag that it had before, nor undone at a fork', () => {
-    expect(outcome(behindBy((at) => at / 2, 1, { before: { reading: { lagging: true } } }))).toBe('healthy');
+  test('is not undone at a fork', () => {
     expect(behindBy((at) => at / 2, 1, { policy: { kind: 'fork' } }).stalledAt).not.toBeNull();
   });
 });
@@ -131,6 +130,36 @@ describe('a node that says that it is syncing', () => {
 
   test('is not undone for being slow at first', () => {
     expect(outcome(behindBy((at) => Math.min(at / 2, 300 - at)))).toBe('healthy');
+  });
+});
+
+describe.each([
+  ['says that it is syncing', { syncStatus: 'syncing' }, undefined],
+  ['calls itself synced', { lagging: true }, undefined],
+  ['has no faster node beside it', { syncStatus: 'syncing' }, 'upgraded'],
+])('a node that was already behind, and %s', (_, reading, others) => {
+  const behindBy = (secondsAt) => {
+    const readingAt = (at) => ({
+      height: 1_000 + Math.floor(at - secondsAt(at)),
+      ...(others && { headDelayMs: Math.round(secondsAt(at)) * 1000 }),
+    });
+    return check({ before: { reading, readingAt }, after: { reading, readingAt }, blockSeconds: 1, others }, 400);
+  };
+
+  test.each([
+    ['closed in', (at) => 40 - at / 2],
+    ['kept pace', () => 40],
+  ])('stalls if it %s before, and now falls ever further behind', (_, before) => {
+    expect(outcome(behindBy((at) => (at < 0 ? before(at) : 40 + at / 2)))).toBe('stalled falls_behind');
+  });
+
+  test.each([
+    ['goes on closing in', (at) => 80 - at / 2],
+    ['goes on keeping pace', () => 40],
+    ['was losing ground before too', (at) => 200 + at / 2],
+    ['stood still before', (at) => (at < 0 ? 330 + at : 330 + at / 2)],
+  ])('passes after its health wait if it %s', (_, secondsAt) => {
+    expect(behindBy(secondsAt)).toMatchObject({ at: 61, verdict: { kind: 'healthy', catchingUp: false } });
   });
 });
 

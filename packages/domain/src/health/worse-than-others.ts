@@ -4,7 +4,7 @@ import type { Signing } from '../signing/signing.ts';
 import { hasLostKeys } from '../signing/signing-status.ts';
 import { MISS_LIMIT, missedInARow, type Turns, turnsFrom } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
-import { REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
+import { hadKeptPace, NOTABLE_LAG, REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
 import type { Bystander, HealthInput, HealthReading } from './health-input.ts';
 import { PACE_MS } from './height-progress.ts';
 import { isLagging, MAX_LAG_MS } from './lag.ts';
@@ -17,7 +17,7 @@ export interface Suspicion {
   readonly reason: Reason;
   /** False while more time may show that it is nothing. */
   readonly isCertain: boolean;
-  /** No other node shows that the release is the cause, so nothing is undone for it. */
+  /** Nothing shows that the release is the cause, so nothing is undone for it. */
   readonly lacksWitness?: boolean;
 }
 
@@ -42,12 +42,10 @@ export function missesMore(answered: readonly HealthReading[], input: HealthInpu
   return { reason: reason('misses_more', { missed: missedOf(seen), unit: now.unit }), isCertain };
 }
 
-/** A lag is worth waiting for from here on. */
-const NOTABLE_LAG = { blocks: 2, ms: 6_000 } as const;
 /** Several heartbeats, so that a late one does not look like a slow node. */
 const SLOW_MS = 20_000;
 
-/** Whether a node that was synced is behind the others. That is certain once the gap is wide and still widens. */
+/** Whether a node that had kept pace is behind the others. That is certain once the gap is wide and still widens. */
 export function fallsBehind(
   answered: readonly HealthReading[],
   input: HealthInput,
@@ -57,7 +55,7 @@ export function fallsBehind(
   const intervalMs = chain.blockIntervalMs ?? baseline?.blockIntervalMs;
   const isSyncing = last?.syncStatus === 'syncing';
   const isFollowing = isSyncing || last?.syncStatus === 'synced' || last?.lagging;
-  if (!peers || !intervalMs || !baseline?.synced || !isFollowing) return null;
+  if (!peers || !intervalMs || !hadKeptPace(baseline) || !isFollowing) return null;
   const lagAgo = (ms: number): number | null => {
     const then = answered.findLast(({ receivedAt }) => receivedAt <= now - ms);
     const [height, best] = [then?.nodeHeight ?? then?.height, ms === 0 ? peers.bestHeight : peers.earlierHeights?.[ms]];
@@ -71,12 +69,14 @@ export function fallsBehind(
   const lostMs = (ms: number): number => (lag - (lagAgo(ms) ?? lag)) * intervalMs;
   const isFar = isLagging(lag, intervalMs);
   const keepsPace = lagAgo(STALL_TOLERANCE_MS) !== null && lostMs(STALL_TOLERANCE_MS) < NOTABLE_LAG.ms / 2;
-  if (keepsPace && (isSyncing || !isFar)) return null;
+  if (keepsPace && (isSyncing || !isFar || !baseline?.synced)) return null;
   const isWidening = lostMs(PACE_MS) >= MAX_LAG_MS / 2 && lostMs(STALL_TOLERANCE_MS) >= MAX_LAG_MS / 4;
   return {
     reason: reason('falls_behind', { lag }),
     isFar,
     isCertain: isFar && isWidening && isSteady(answered, input),
+    // What had put it behind before its upgrade may be back.
+    lacksWitness: !baseline?.synced,
   };
 }
 
@@ -89,7 +89,7 @@ export function lostGround(
   { baseline, chain, peers }: HealthInput,
 ): Suspicion | null {
   const intervalMs = chain.blockIntervalMs ?? baseline?.blockIntervalMs;
-  if (!intervalMs || !baseline?.synced) return null;
+  if (!intervalMs || !hadKeptPace(baseline)) return null;
   const isNotable = (blocks: number): boolean => blocks > NOTABLE_LAG.blocks && blocks * intervalMs >= NOTABLE_LAG.ms;
   const isSlow = (one: HealthReading): boolean => {
     const [first, middle] = lookBack(one, SLOW_MS, answered);
@@ -111,11 +111,11 @@ export function appliesOlderBlocks(last: HealthReading, earlier: readonly Health
   return heightOf(first) < heightOf(middle) && heightOf(middle) < heightOf(last) && lostMs >= NOTABLE_LAG.ms;
 }
 
-/** Whether a node that was synced applies old blocks and has not shown that it keeps pace. */
+/** Whether a node that had kept pace applies old blocks and has not shown that it still does. */
 export function fallsBehindByAge(answered: readonly HealthReading[], input: HealthInput): Suspicion | null {
   const last = answered.at(-1);
   const intervalMs = input.chain.blockIntervalMs ?? input.baseline?.blockIntervalMs;
-  if (!last?.headDelayMs || !intervalMs || !input.baseline?.synced) return null;
+  if (!last?.headDelayMs || !intervalMs || !hadKeptPace(input.baseline)) return null;
   const [first, middle = answered[0]] = lookBack(last, STALL_TOLERANCE_MS, answered);
   const keepsPace = last.headDelayMs - (first?.headDelayMs ?? 0) < NOTABLE_LAG.ms / 2;
   if (keepsPace || !(heightOf(middle) < heightOf(last))) return null;
