@@ -224,6 +224,12 @@ describe('after the fork', () => {
     );
   });
 
+  it('a node that has crossed and is behind says so', () => {
+    expect(judge('after', { status: 'succeeded', isSyncing: true }).text).toBe(
+      'has crossed the fork, but is behind the chain',
+    );
+  });
+
   it('a node that stopped a few blocks after the fork is not', () => {
     const position = { height: 103, heightGrewAt: LONG_AGO };
     expect(judge('after', { status: 'succeeded', position })).toMatchObject({ problem: 'stalled', isReady: false });

@@ -36,6 +36,7 @@ const STATES = {
   swapped: { isReady: true, text: 'runs the new binary' },
   catching_up: { isReady: false, text: 'runs the new binary and has not passed the fork yet' },
   crossed: { isReady: true, text: 'has crossed the fork' },
+  crossed_behind: { isReady: true, text: 'has crossed the fork, but is behind the chain' },
 } as const;
 
 /** A node that was down for a restart is at most this far behind while it catches up. */
@@ -100,7 +101,8 @@ function stateOf(node: JudgedForkNode, { fork, goal, phase, now }: ForkSituation
   if (stage === 'swapped') {
     if (node.position.down || node.reading?.answers === false) return 'starting';
     if (phase !== 'after') return phase === 'halted' ? 'swapped' : 'ahead';
-    return hasCrossed(node, stage, fork) ? 'crossed' : 'catching_up';
+    if (!hasCrossed(node, stage, fork)) return 'catching_up';
+    return node.isSyncing ? 'crossed_behind' : 'crossed';
   }
   if (node.isBusy) return 'busy';
   if (stage === 'waiting' && goal !== 'waiting') return node.stageState === 'staging' ? 'staging' : 'unstaged';
