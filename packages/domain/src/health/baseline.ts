@@ -46,7 +46,7 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
 }
 
 /** Whether a node followed its chain before its upgrade, at the head or behind it, so that losing ground is news. */
-export function hadKeptPace(baseline: Baseline | null): boolean {
+export function hadKeptPace(baseline: Baseline | undefined): boolean {
   return baseline?.synced === true || baseline?.keptPace === true;
 }
 
