@@ -1,6 +1,5 @@
 import { toJson } from '@bufbuild/protobuf';
 import { type ComponentReport, ComponentReportSchema } from '@hoodcloud/contracts/wire/agent-v1';
-import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/baseline';
 import {
   advanceChainHeight,
   blockRateAfter,
@@ -11,6 +10,7 @@ import {
 import { isStalledBehindReference } from '@hoodcloud/domain/health/height-progress';
 import { agreedHeight } from '@hoodcloud/domain/health/height-witnesses';
 import { isLagging, lagByAge, lagOf } from '@hoodcloud/domain/health/lag';
+import { STALL_TOLERANCE_MS } from '@hoodcloud/domain/health/pace';
 import { isSigningFault } from '@hoodcloud/domain/signing/signing-status';
 import { sql } from 'kysely';
 import type { Database, Db } from '../db/database.ts';

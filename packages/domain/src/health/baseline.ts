@@ -4,17 +4,14 @@ import { isRemoved, isValidator } from '../signing/signing-status.ts';
 import { MARKS, MISS_LIMIT, missedInARow, missesMost, turnsFrom } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
 import type { Baseline, HealthInput, HealthReading, SigningBaseline } from './health-input.ts';
+import { growthTimes, keptPace, STALL_TOLERANCE_MS } from './pace.ts';
 
 /** This many of the last readings vote, so that one outlier does not set the baseline. */
 const VOTES = 3;
-/** How long a node may stay at one height before it counts as stalled, unless its blocks are slower than that. */
-export const STALL_TOLERANCE_MS = 30_000;
 /** How long a node may need to find peers that were away for long, because it dials them with a back-off. */
 export const REDIAL_MS = 120_000;
 /** This many missed blocks are a stall. */
 export const MISSED_BLOCKS = 3;
-/** A lag is worth waiting for from here on. */
-export const NOTABLE_LAG = { blocks: 2, ms: 6_000 } as const;
 
 /**
  * The baseline from a component's last readings before it was stopped, in any order.
@@ -29,7 +26,7 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
   return {
     healthy: vote(({ applicationHealth }) => (applicationHealth === 'unknown' ? null : applicationHealth === 'ok')),
     synced,
-    ...(synced === false && { keptPace: lostNoGround(sorted) }),
+    ...(synced === false && { keptPace: keptPace(sorted) }),
     ready: vote(({ ready }) => ready),
     runtimeHealthy: vote(({ runtimeHealth = null }) =>
       runtimeHealth === null || runtimeHealth === 'starting' ? null : runtimeHealth === 'healthy',
@@ -48,17 +45,6 @@ export function baselineOf(readings: readonly HealthReading[], maxBlockIntervalM
 /** Whether a node followed its chain before its upgrade, at the head or behind it, so that losing ground is news. */
 export function hadKeptPace(baseline: Baseline | undefined): boolean {
   return baseline?.synced === true || baseline?.keptPace === true;
-}
-
-/** Measured up to its last new block, because a node that has halted for a fork has stood still since. */
-function lostNoGround(readings: readonly HealthReading[]): boolean {
-  const grewAt = growthTimes(readings).at(-1);
-  const last = readings.find(({ receivedAt }) => receivedAt === grewAt);
-  if (!last) return false;
-  const life = readings.filter(({ mainPid, height }) => mainPid === last.mainPid && height);
-  const first = life.findLast(({ receivedAt }) => receivedAt <= last.receivedAt - STALL_TOLERANCE_MS) ?? life[0];
-  const lost = (field: 'lag' | 'headDelayMs'): number => (last[field] ?? 0) - (first?.[field] ?? 0);
-  return lost('lag') <= NOTABLE_LAG.blocks && lost('headDelayMs') < NOTABLE_LAG.ms / 2;
 }
 
 /** A validator in the active set must sign afterwards, unless it had long stopped. A short outage is no excuse. */
@@ -136,16 +122,4 @@ function growthOf(
   const stillMs = last.receivedAt - (grown.at(-1) ?? first.receivedAt);
   const heightGrowing = stillMs <= Math.max(tolerance, MISSED_BLOCKS * usual);
   return { heightGrowing, blockIntervalMs: heightGrowing ? blockIntervalMs : null };
-}
-
-/** When the height rose above all before it, oldest first. A height of 0 is a gauge that was not set yet. */
-export function growthTimes(readings: readonly HealthReading[]): number[] {
-  const times: number[] = [];
-  let best: number | null = null;
-  for (const { height, receivedAt } of readings) {
-    if (height === null || height === 0) continue;
-    if (best !== null && height > best) times.push(receivedAt);
-    best = Math.max(best ?? height, height);
-  }
-  return times;
 }

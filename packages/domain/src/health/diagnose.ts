@@ -1,10 +1,11 @@
 import { type Reason, type ReasonCode, reason } from '../reasons/reasons.ts';
-import { growthTimes, REDIAL_MS } from './baseline.ts';
+import { REDIAL_MS } from './baseline.ts';
 import { isHalted } from './chain-height.ts';
 import { crashOf, graceEnd, silence } from './failed-criteria.ts';
 import { hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress, standstillMs, stoodStillLately } from './height-progress.ts';
+import { growthTimes } from './pace.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, startupDeadline } from './startup.ts';
 import { type Evidence, isOneWay } from './undo-rule.ts';

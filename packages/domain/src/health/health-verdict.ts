@@ -1,7 +1,7 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { renderDuration } from '../time/duration-text.ts';
 import { isoTime } from '../time/iso-time.ts';
-import { growthTimes, STALL_TOLERANCE_MS, withKnownStanding } from './baseline.ts';
+import { withKnownStanding } from './baseline.ts';
 import { isHalted } from './chain-height.ts';
 import { diagnose } from './diagnose.ts';
 import {
@@ -19,6 +19,7 @@ import {
 import { hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress, standstillMs } from './height-progress.ts';
+import { growthTimes, STALL_TOLERANCE_MS } from './pace.ts';
 import { passReason, withRestarts } from './pass-reason.ts';
 import { isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';

@@ -1,6 +1,7 @@
-import { growthTimes, MISSED_BLOCKS, REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
+import { MISSED_BLOCKS, REDIAL_MS } from './baseline.ts';
 import type { NodeHeight } from './chain-height.ts';
 import type { HealthInput, HealthReading, PeerHeights } from './health-input.ts';
+import { growthTimes, STALL_TOLERANCE_MS } from './pace.ts';
 
 /** How many blocks a node may be behind its reference endpoint and still count as synced, unless the profile says. */
 export const DEFAULT_MAX_LAG_BLOCKS = 10;

@@ -1,6 +1,6 @@
 import { median, medianOf } from './agreement.ts';
-import { STALL_TOLERANCE_MS } from './baseline.ts';
 import type { ChainFacts, ChainHeight } from './chain-height.ts';
+import { STALL_TOLERANCE_MS } from './pace.ts';
 
 /** A height and when it last grew, in epoch milliseconds. */
 export interface Sighting {

@@ -1,8 +1,8 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { isSigningFault } from '../signing/signing-status.ts';
-import { growthTimes, STALL_TOLERANCE_MS } from './baseline.ts';
 import { restartsSinceStart } from './failed-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
+import { growthTimes, STALL_TOLERANCE_MS } from './pace.ts';
 import { readingsOfCheck } from './stops-by-hand.ts';
 
 /**

@@ -4,7 +4,8 @@ import { hadKeptPace, withKnownStanding, withTakeover } from './baseline.ts';
 import { newRestarts } from './failed-criteria.ts';
 import { CRITERIA, type HealthCriterionName, hasMainProcess } from './health-criteria.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
-import { appliesOlderBlocks, missesMore, silencesValidator } from './worse-than-others.ts';
+import { appliesOlderBlocks } from './pace.ts';
+import { missesMore, silencesValidator } from './worse-than-others.ts';
 
 /** How long a node is watched after its health check, unless its profile says otherwise. */
 export const DEFAULT_WATCH_SECONDS = 3_600;

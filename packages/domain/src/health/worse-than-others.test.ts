@@ -138,12 +138,12 @@ describe.each([
   ['calls itself synced', { lagging: true }, undefined],
   ['has no faster node beside it', { syncStatus: 'syncing' }, 'upgraded'],
 ])('a node that was already behind, and %s', (_, reading, others) => {
-  const behindBy = (secondsAt) => {
+  const behindBy = (secondsAt, blockSeconds = 1) => {
     const readingAt = (at) => ({
-      height: 1_000 + Math.floor(at - secondsAt(at)),
+      height: 1_000 + Math.floor((at - secondsAt(at)) / blockSeconds),
       ...(others && { headDelayMs: Math.round(secondsAt(at)) * 1000 }),
     });
-    return check({ before: { reading, readingAt }, after: { reading, readingAt }, blockSeconds: 1, others }, 400);
+    return check({ before: { reading, readingAt }, after: { reading, readingAt }, blockSeconds, others }, 400);
   };
 
   test.each([
@@ -153,10 +153,18 @@ describe.each([
     expect(outcome(behindBy((at) => (at < 0 ? before(at) : 40 + at / 2)))).toBe('stalled falls_behind');
   });
 
+  test.each([0.25, 0.5, 2])('kept pace with blocks of %s s if its last one came two seconds late', (blockSeconds) => {
+    const secondsAt = (at) => (at < -5 ? 40 : 42 + Math.max(0, at / 2));
+    expect(outcome(behindBy(secondsAt, blockSeconds))).toBe('stalled falls_behind');
+  });
+
+  test.each([0.25, 0.5, 2])('passes if it was losing ground to blocks of %s s before too', (blockSeconds) => {
+    expect(behindBy((at) => 200 + at / 2, blockSeconds)).toMatchObject({ at: 61, verdict: { kind: 'healthy' } });
+  });
+
   test.each([
     ['goes on closing in', (at) => 80 - at / 2],
     ['goes on keeping pace', () => 40],
-    ['was losing ground before too', (at) => 200 + at / 2],
     ['stood still before', (at) => (at < 0 ? 330 + at : 330 + at / 2)],
   ])('passes after its health wait if it %s', (_, secondsAt) => {
     expect(behindBy(secondsAt)).toMatchObject({ at: 61, verdict: { kind: 'healthy', catchingUp: false } });

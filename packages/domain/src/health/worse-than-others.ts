@@ -4,10 +4,11 @@ import type { Signing } from '../signing/signing.ts';
 import { hasLostKeys } from '../signing/signing-status.ts';
 import { MISS_LIMIT, missedInARow, type Turns, turnsFrom } from '../signing/turns.ts';
 import { medianOf } from './agreement.ts';
-import { hadKeptPace, NOTABLE_LAG, REDIAL_MS, STALL_TOLERANCE_MS } from './baseline.ts';
+import { hadKeptPace, REDIAL_MS } from './baseline.ts';
 import type { Bystander, HealthInput, HealthReading } from './health-input.ts';
 import { PACE_MS } from './height-progress.ts';
 import { isLagging, MAX_LAG_MS } from './lag.ts';
+import { appliesOlderBlocks, heightOf, isKeepingPace, lookBack, NOTABLE_LAG, STALL_TOLERANCE_MS } from './pace.ts';
 import { isCatchingUp } from './signing-proof.ts';
 
 // These rules compare a node that works with the time before its upgrade, and with nodes that were not upgraded. Each
@@ -68,7 +69,7 @@ export function fallsBehind(
   if (lag <= NOTABLE_LAG.blocks || lag * intervalMs < NOTABLE_LAG.ms || !isPlausible) return null;
   const lostMs = (ms: number): number => (lag - (lagAgo(ms) ?? lag)) * intervalMs;
   const isFar = isLagging(lag, intervalMs);
-  const keepsPace = lagAgo(STALL_TOLERANCE_MS) !== null && lostMs(STALL_TOLERANCE_MS) < NOTABLE_LAG.ms / 2;
+  const keepsPace = lagAgo(STALL_TOLERANCE_MS) !== null && isKeepingPace(lostMs(STALL_TOLERANCE_MS));
   if (keepsPace && (isSyncing || !isFar || !baseline?.synced)) return null;
   const isWidening = lostMs(PACE_MS) >= MAX_LAG_MS / 2 && lostMs(STALL_TOLERANCE_MS) >= MAX_LAG_MS / 4;
   return {
@@ -104,35 +105,19 @@ export function lostGround(
   return wasSlow ? { reason: reason('lost_ground'), isCertain: false } : null;
 }
 
-/** Whether a node keeps applying blocks, and they are ever older. That needs no other node, and after a fork there is none. */
-export function appliesOlderBlocks(last: HealthReading, earlier: readonly HealthReading[]): boolean {
-  const [first, middle] = lookBack(last, STALL_TOLERANCE_MS, earlier);
-  const lostMs = (last.headDelayMs ?? 0) - (first?.headDelayMs ?? Number.POSITIVE_INFINITY);
-  return heightOf(first) < heightOf(middle) && heightOf(middle) < heightOf(last) && lostMs >= NOTABLE_LAG.ms;
-}
-
 /** Whether a node that had kept pace applies old blocks and has not shown that it still does. */
 export function fallsBehindByAge(answered: readonly HealthReading[], input: HealthInput): Suspicion | null {
   const last = answered.at(-1);
   const intervalMs = input.chain.blockIntervalMs ?? input.baseline?.blockIntervalMs;
   if (!last?.headDelayMs || !intervalMs || !hadKeptPace(input.baseline)) return null;
   const [first, middle = answered[0]] = lookBack(last, STALL_TOLERANCE_MS, answered);
-  const keepsPace = last.headDelayMs - (first?.headDelayMs ?? 0) < NOTABLE_LAG.ms / 2;
+  const keepsPace = isKeepingPace(last.headDelayMs - (first?.headDelayMs ?? 0));
   if (keepsPace || !(heightOf(middle) < heightOf(last))) return null;
   const lag = Math.round(last.headDelayMs / intervalMs);
   // On a chain that limps, the age rises and falls with each block, so it does not rise twice in a row.
   const isWidening = first !== undefined && [first, last].every((one) => appliesOlderBlocks(one, answered));
   const isCertain = isWidening && isLagging(lag, intervalMs);
   return { reason: isCertain ? reason('falls_behind', { lag }) : reason('lost_ground'), isCertain, lacksWitness: true };
-}
-
-/** The readings from that long before one, and from half as long before it. */
-function lookBack(from: HealthReading, ms: number, readings: readonly HealthReading[]): (HealthReading | undefined)[] {
-  return [ms, ms / 2].map((ago) => readings.findLast(({ receivedAt }) => receivedAt <= from.receivedAt - ago));
-}
-
-function heightOf(one?: HealthReading): number {
-  return one?.nodeHeight ?? one?.height ?? Number.NaN;
 }
 
 /** A node that stood still while it looked for peers has lost ground too, but not because it is slow. */
