@@ -21,7 +21,7 @@ import type { HealthInput, HealthReading } from './health-input.ts';
 import { type HeightProgress, heightProgress, standstillMs } from './height-progress.ts';
 import { growthTimes, STALL_TOLERANCE_MS } from './pace.ts';
 import { passReason, withRestarts } from './pass-reason.ts';
-import { isCatchingUp, signingProof } from './signing-proof.ts';
+import { awaitsNextBlocks, isCatchingUp, signingProof } from './signing-proof.ts';
 import { isAnswered, mayBeMigrating, mayBeStarting, startupDeadline } from './startup.ts';
 import { besideStoppedNode, readingsOfCheck, sinceStopByHand } from './stops-by-hand.ts';
 import { type Evidence, responseTo } from './undo-rule.ts';
@@ -158,9 +158,11 @@ function afterStart(
   }
   if (open.length === 0 && last !== undefined) return byHeight(answered, last, input);
   // No node is ready without new blocks, so the height must first show whether the node or its chain has stopped.
+  // No validator is ready before its first signature, and its chain's record shows whether that is overdue.
   const onlyNotReady = last !== undefined && open.every(({ code }) => code === 'not_ready');
-  if (onlyNotReady && mustGrow(input) && heightProgress(answered, input).kind !== 'growing') {
-    return byHeight(answered, last, input);
+  if (onlyNotReady && mustGrow(input)) {
+    const isTooEarly = heightProgress(answered, input).kind !== 'growing' || awaitsNextBlocks(answered, input);
+    if (isTooEarly) return byHeight(answered, last, input);
   }
   const persistent = persistentFailures(readings, input);
   if (persistent.length > 0) return { kind: 'failed', reasons: persistent };

@@ -1,7 +1,16 @@
 import { type Reason, reason } from '../reasons/reasons.ts';
 import { countMissed, missedText } from '../signing/missed-turns.ts';
 import { isRemoved } from '../signing/signing-status.ts';
-import { isSigned, MISS_LIMIT, missedInARow, missesMost, readTurns, turnCount, turnsFrom } from '../signing/turns.ts';
+import {
+  isSigned,
+  MARKS,
+  MISS_LIMIT,
+  missedInARow,
+  missesMost,
+  readTurns,
+  turnCount,
+  turnsFrom,
+} from '../signing/turns.ts';
 import type { HealthInput, HealthReading } from './health-input.ts';
 
 /** Whether a validator that signed before its upgrade has signed since. */
@@ -58,6 +67,13 @@ export function signingProof(answered: readonly HealthReading[], { baseline }: H
   const cost = countMissed(before, reports, now.lastTurn);
   const isTelling = unit !== 'check' && !before.isLate && (cost.count > 0 || !cost.atLeast);
   return { kind: 'signed', note: isTelling ? `It signs again, and missed ${missedText(cost)}.` : 'It signs again.' };
+}
+
+/** Whether a few more blocks will decide the proof. Epochs take too long for other evidence to wait for them. */
+export function awaitsNextBlocks(answered: readonly HealthReading[], input: HealthInput): boolean {
+  const now = answered.at(-1)?.signing;
+  const isRead = now?.unit === 'block' && now.error === null && !now.turns.endsWith(MARKS.unread);
+  return isRead && now.currentTurn !== null && signingProof(answered, input).kind === 'pending';
 }
 
 /** Agents before 0.4.0 report turns while a beacon node's head is optimistic, which only its sync status shows. */

@@ -94,6 +94,37 @@ describe('a validator that signed before', () => {
     expect(outcome(upgrade({ readingAt }, { before, policy: { checksReady: true } }))).toBe(expected);
   });
 
+  describe.each([
+    [1, 12],
+    [6, 60],
+    [20, 60],
+  ])('and is not ready until it has signed one of its blocks of %d s, after a wait of %d s', (turnSeconds, wait) => {
+    const signer = (markOf) => ({
+      readingAt: (at) => {
+        const { signing } = validator(markOf, { turnSeconds }).readingAt(at);
+        return { signing, ready: at < 0 || markOf(signing.lastTurn - 1000) === 'S' };
+      },
+    });
+    const more = { before: signer(() => 'S'), blockSeconds: turnSeconds };
+    const checked = (markOf) =>
+      upgrade(signer(markOf), { ...more, policy: { checksReady: true, waitMs: wait * 1000 } });
+
+    test('may miss as many as its chain record allows', () => {
+      const to = turnSeconds === 1 ? 18 : 10;
+      expect(outcome(checked(missing(-1, to)))).toBe('healthy health_passed');
+    });
+
+    test('fails as soon as that record shows that it has stopped', () => {
+      const unready = checked(missing(-1));
+      expect(outcome(unready)).toMatch(/^failed .*stopped_signing/);
+      expect(unready.at).toBe(upgrade(signer(missing(-1)), more).at);
+    });
+
+    test('fails for its readiness if that record cannot be read', () => {
+      expect(outcome(checked((turn) => (turn < -1 ? 'S' : '?')))).toBe('failed not_ready');
+    });
+  });
+
   test('is not rolled back across a fork', () => {
     expect(outcome(upgrade(validator(missing(0)), { policy: { kind: 'fork' } }))).toBe('stalled stopped_signing');
   });
