@@ -85,9 +85,15 @@ export async function confirmNoTakeover(
   const waitMs = isByHand ? BY_HAND_MS : AFTER_INTERRUPTION_MS;
   // Only a running agent has a connection.
   const answer = firstContact ? await askAboutKey(service, waitMs, onProgress, wasTakenOver) : 'none';
-  if (answer !== 'free' && ((await service.current()).state === 'restart' || (await hasDiedOutOfReach(service))))
+  if (answer === 'free') {
+    // Nobody took over while its host was off, so a fork that follows soon need not ask again.
+    const seenInBootId = await bootId();
+    await service.parts.intent.write({ ...(await service.stored()), seenInBootId });
+    return true;
+  }
+  if ((await service.current()).state === 'restart' || (await hasDiedOutOfReach(service)))
     await service.set(service.ban ? 'duplicate_key' : 'unconfirmed', service.ban?.holder ?? cause);
-  return answer === 'free';
+  return false;
 }
 
 /** Whether a node cannot be a second signer. For one that may sign, only the control plane's word counts. */

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { Operation } from '@hoodcloud/contracts/wire/agent-v1';
+import { ArtifactKind, Operation } from '@hoodcloud/contracts/wire/agent-v1';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { signerWarning } from '../lifecycle/signer-warning.ts';
 import { startService } from '../lifecycle/start-service.ts';
@@ -299,4 +299,22 @@ it.each([
   followStartsInHold(service);
   await runtime.onStartInHold.mock.calls[0][0]();
   expect((await service.stored()).state).toBe(state);
+});
+
+it('a validator whose key was confirmed since its boot crosses its fork without the control plane', async () => {
+  const { agent, host } = await validator();
+  await agent.dieAt('after:install_artifact', UPGRADE, {});
+  const { intent } = agent.service().parts;
+  await intent.write(reboot(intent.read()));
+  answer(agent, { checkedKeys: [''] });
+  expect(await afterResume(agent)).toEqual(['run', 1]);
+  runsFor(host, 5_000);
+  await agent.service().observe();
+
+  agent.clockAheadMs = 0;
+  answer(agent, { checkedKeys: [] });
+  const url = 'https://releases/fork';
+  const artifact = { kind: ArtifactKind.FILE, url, checksum: host.publish(url, 'fork binary') };
+  expect(await agent.send(UPGRADE, { ...AT_FORK, attemptId: 'fork', artifact })).toMatchObject({ leftStopped: false });
+  expect(agent.starts()).toBe(2);
 });

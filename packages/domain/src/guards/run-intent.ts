@@ -20,7 +20,7 @@ export interface RunIntent {
   readonly asksUntilMs?: number | undefined;
   /** The last boot of the host whose start of the service has been checked. */
   readonly bootId?: string | undefined;
-  /** The boot of the host in which it was last seen to work, or in which the agent took it down. */
+  /** The boot of the host in which it was last seen to work, taken down by the agent, or confirmed. */
   readonly seenInBootId?: string | undefined;
   /** When its last process began, unless that was a start at boot which has not been accepted. */
   readonly startedAtMs?: number | undefined;
