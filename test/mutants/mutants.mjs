@@ -332,8 +332,8 @@ export const MUTANTS = [
     name: 'answer-counts-as-confirmation',
     guarantee: 'After an interrupted upgrade, a validator is started only if the control plane confirms its key.',
     file: `${AGENT}/lifecycle/key-check.ts`,
-    find: "answer !== 'free' &&",
-    replace: "answer === 'banned' &&",
+    find: "if (answer === 'free') {",
+    replace: "if (answer !== 'banned') {",
     test: `${AGENT}/upgrade/interrupted-validator.test.ts`,
   },
   {
