@@ -18,6 +18,7 @@ export const FORK_PROBLEMS = {
   staging_failed: 'could not stage the release',
   swap_failed: 'failed its upgrade',
   not_swapped: 'has halted and still has the old binary',
+  old_binary: 'runs the old binary again',
   down: 'has the new binary but is not running',
   crashing: 'has the new binary and keeps crashing',
   left_behind: 'is still at the fork although the chain has continued',
@@ -77,6 +78,8 @@ export interface ForkNodeFacts {
   readonly votingPower?: bigint | null;
   /** Its checksum or version is that of the fork's release, however it got there. */
   readonly runsTarget?: boolean;
+  /** It was swapped, and somebody has put back the binary that it had before. */
+  readonly isBackOnOld?: boolean;
   /** Another release is installed than when the rollout took it. */
   readonly hasNewFiles?: boolean;
   readonly online: boolean;
@@ -130,8 +133,11 @@ export function standsBy({ isStandby = false }: ForkNodeFacts, stage: ForkStage)
 }
 
 /** Whether the new binary is known to run. An old binary that has halted still shows the votes for its last block. */
-export function runsNewBinary(node: Pick<ForkNodeFacts, 'status' | 'position' | 'runsTarget'>): boolean {
+export function runsNewBinary(
+  node: Pick<ForkNodeFacts, 'status' | 'position' | 'runsTarget' | 'isBackOnOld'>,
+): boolean {
   const { status, position, runsTarget = false } = node;
+  if (node.isBackOnOld) return false;
   if (isLeftOut(status)) return runsTarget;
   return status === 'validating' || status === 'succeeded' || position.binaryChanged === true;
 }
@@ -172,6 +178,7 @@ export function forkProblemOf(node: ForkNodeFacts, stage: ForkStage, moment: For
   // An operator may have repaired it outside the rollout.
   if (hasFailed && !(node.runsTarget && hasCrossed(node, stage, moment.fork))) return 'swap_failed';
   if (!node.online) return 'offline';
+  if (node.isBackOnOld) return 'old_binary';
   if (standsBy(node, stage)) return stage === 'armed' ? obstacleToSwap(node) : null;
   const isStuck = hasStoodFor(position, STUCK_AFTER_MS, moment.now);
   const obstacle = stage === 'swapped' ? null : obstacleToSwap(node);

@@ -36,6 +36,10 @@ type Row = Omit<ForkReading, 'votes'> & { readonly id: string; readonly votes: S
 const READ_NODES = 200;
 /** Of a node that has not reported its components. */
 const NO_POSITION: ForkPosition = { height: null, heightGrewAt: null, down: false, notice: null, swappedBefore: false };
+/** A heartbeat that arrives right after a swap may have been collected before it. */
+const IS_BACK_ON_OLD = sql<boolean | null>`(rn.status in ('validating', 'succeeded')
+  and c.running_checksum = rn.previous_installed_checksum and c.running_checksum <> rn.running_checksum
+  and n.last_heartbeat_at > rn.phase_changed_at + interval '10 seconds')`;
 
 /** A node's facts, and what is only shown. */
 export interface ForkNodeRow extends ForkNodeFacts {
@@ -177,7 +181,7 @@ async function loadNodesOfClient(
     id: row.id,
     name: row.name,
     type: row.node_type,
-    version: versionOf.get(row.running_checksum) ?? row.version,
+    version: row.is_back_on_old ? row.previous_version : (versionOf.get(row.running_checksum) ?? row.version),
     status: row.status ?? (future.has(row.id) ? 'pending' : null),
     statusReason: row.status_reason,
     stageState: row.stage_state,
@@ -197,6 +201,7 @@ async function loadNodesOfClient(
     isCrashing: unwell.get(row.id)?.conditions.Running.reason?.code === 'crash_looping',
     isUnreadable: unwell.get(row.id)?.conditions.Running.reason?.code === 'runtime_unreadable',
     isNotSigning: row.signing_status === 'not_signing',
+    isBackOnOld: row.is_back_on_old === true,
     hasNewFiles: row.has_new_files === true,
     runsTarget: versionOf.has(row.running_checksum) || targetVersions.includes(row.version ?? ''),
     online: isOnline(row.seen_ms === null ? null : new Date(row.seen_ms), now),
@@ -260,7 +265,7 @@ function selectNodes(db: Db, rollout: RolloutRow, now: Date) {
       .select(['n.maintenance_owner', 'rn.stage_state', 'rn.stage_goal', 'rn.stage_error', 'rn.stage_error_permanent'])
       .select(sql<number | null>`date_part('epoch', rn.stage_changed_at) * 1000`.as('stage_changed_ms'))
       .select(sql<boolean | null>`c.installed_checksum <> rn.previous_installed_checksum`.as('has_new_files'))
-      .select(IS_STANDBY.as('is_standby'))
+      .select(['rn.previous_version', IS_BACK_ON_OLD.as('is_back_on_old'), IS_STANDBY.as('is_standby')])
       .select(sql<string | null>`n.signing ->> 'status'`.as('signing_status'))
       .select(sql<string | null>`n.voting_power::text`.as('power'))
       .select(sql<string | null>`coalesce(s.binary_version, c.reported_version)`.as('version'))

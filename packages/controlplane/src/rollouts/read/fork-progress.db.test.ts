@@ -145,3 +145,31 @@ it('does not call a node ready that keeps crashing after the fork', async () => 
   expect(await problems(rolloutId)).toEqual(['loops-1 crashing', 'loops-2 null']);
   expect((await read(rolloutId)).fork.verdict.sentence).toContain('loops-1 has the new binary and keeps crashing');
 });
+
+it.each(['validating', 'succeeded'] as const)(
+  'names a %s node on which the old binary was put back',
+  async (status) => {
+    const chain = `back-${status}`;
+    const { rolloutId, nodeIds } = await insertArmedFork(db, chain, ['sentry', 'sentry']);
+    await swapAtFork(db, chain, nodeIds, 50);
+    const swapped = (secondsAgo) => {
+      const phase_changed_at = new Date(Date.now() - secondsAgo * 1000);
+      const facts = { status, running_checksum: checksumOf('b'), phase_changed_at };
+      return db.updateTable('rollout_nodes').set(facts).where('rollout_id', '=', rolloutId).execute();
+    };
+    const old = { running_checksum: checksumOf('a'), installed_checksum: checksumOf('a') };
+    await db.updateTable('node_components').set(old).where('node_id', '=', nodeIds[0]).execute();
+    // The last heartbeat may have been collected before the swap.
+    await swapped(2);
+    expect(await problems(rolloutId)).toEqual([`${chain}-1 null`, `${chain}-2 null`]);
+
+    await swapped(30);
+    expect((await read(rolloutId)).fork).toMatchObject({
+      verdict: { code: 'own_nodes_broken', sentence: expect.stringContaining(`${chain}-1 runs the old binary again`) },
+      nodes: [
+        { problem: 'old_binary', ready: false, version: 'v1.0.0' },
+        { problem: null, ready: true },
+      ],
+    });
+  },
+);
