@@ -18,11 +18,18 @@ export function keptPace(readings: readonly HealthReading[]): boolean {
   const last = readings.find(({ receivedAt }) => receivedAt === grewAt);
   if (!last) return false;
   const life = readings.filter(({ mainPid, height }) => mainPid === last.mainPid && height);
-  const [first = life[0] ?? last] = lookBack(last, STALL_TOLERANCE_MS, life);
-  const rise = (field: 'height' | 'lag' | 'headDelayMs'): number => (last[field] ?? 0) - (first[field] ?? 0);
-  const blockMs = (last.receivedAt - first.receivedAt) / (rise('height') + rise('lag'));
-  const lostMs = rise('lag') > NOTABLE_LAG.blocks ? rise('lag') * blockMs : 0;
-  return isKeepingPace(Math.max(lostMs, rise('headDelayMs')));
+  const since = lookBack(last, STALL_TOLERANCE_MS, life)[0]?.receivedAt ?? 0;
+  const recent = life.filter(({ receivedAt }) => receivedAt >= since && receivedAt <= last.receivedAt);
+  const withLag = recent.filter(({ lag }) => lag != null);
+  const withAge = recent.filter(({ headDelayMs }) => headDelayMs !== undefined);
+  const lostBlocks = riseOf(withLag, 'lag');
+  const blockMs = riseOf(withLag, 'receivedAt') / (riseOf(withLag, 'height') + lostBlocks);
+  const lostMs = lostBlocks > NOTABLE_LAG.blocks ? lostBlocks * blockMs : 0;
+  return isKeepingPace(Math.max(lostMs, riseOf(withAge, 'headDelayMs')));
+}
+
+function riseOf(readings: readonly HealthReading[], field: 'receivedAt' | 'height' | 'lag' | 'headDelayMs'): number {
+  return (readings.at(-1)?.[field] ?? 0) - (readings[0]?.[field] ?? 0);
 }
 
 /** Whether a node keeps applying blocks, and they are ever older. That needs no other node, and after a fork there is none. */

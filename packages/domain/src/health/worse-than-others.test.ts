@@ -138,10 +138,10 @@ describe.each([
   ['calls itself synced', { lagging: true }, undefined],
   ['has no faster node beside it', { syncStatus: 'syncing' }, 'upgraded'],
 ])('a node that was already behind, and %s', (_, reading, others) => {
-  const behindBy = (secondsAt, blockSeconds = 1) => {
+  const behindBy = (secondsAt, blockSeconds = 1, isLagUnknownAt = (_) => false) => {
     const readingAt = (at) => ({
       height: 1_000 + Math.floor((at - secondsAt(at)) / blockSeconds),
-      ...(others && { headDelayMs: Math.round(secondsAt(at)) * 1000 }),
+      ...(isLagUnknownAt(at) ? { lag: null } : others && { headDelayMs: Math.round(secondsAt(at)) * 1000 }),
     });
     return check({ before: { reading, readingAt }, after: { reading, readingAt }, blockSeconds, others }, 400);
   };
@@ -156,6 +156,16 @@ describe.each([
   test.each([0.25, 0.5, 2])('kept pace with blocks of %s s if its last one came two seconds late', (blockSeconds) => {
     const secondsAt = (at) => (at < -5 ? 40 : 42 + Math.max(0, at / 2));
     expect(outcome(behindBy(secondsAt, blockSeconds))).toBe('stalled falls_behind');
+  });
+
+  test.each([-35, -20, -5])('kept pace although its lag was unknown at second %s', (second) => {
+    const secondsAt = (at) => 40 + Math.max(0, at / 2);
+    expect(outcome(behindBy(secondsAt, 1, (at) => at === second))).toBe('stalled falls_behind');
+  });
+
+  test.each([-35, -20, -5])('passes if it was losing ground, although its lag was unknown at second %s', (second) => {
+    const isUnknownAt = (at) => at === second;
+    expect(outcome(behindBy((at) => 200 + at / 2, 1, isUnknownAt))).toBe('healthy');
   });
 
   test.each([0.25, 0.5, 2])('passes if it was losing ground to blocks of %s s before too', (blockSeconds) => {
