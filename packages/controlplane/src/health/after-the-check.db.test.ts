@@ -367,3 +367,51 @@ it("a validator that a later sentry upgrade cuts off gets one page, which names 
   await node.watch();
   expect(await node.incidents()).toMatchObject([{ summary: expect.stringContaining(checks[1].rollout_id) }]);
 });
+
+/** The watch of a node that is ahead of a validator which has had no block for a minute. */
+async function watchBesideCutOffValidator({ areSentriesUp }) {
+  const chain = randomUUID();
+  const [node, validator, sentry] = [await aNode({ chain }), await aNode({ chain }), await aNode({ chain })];
+  await sentry.set({ node_type: 'sentry', height: 5, last_heartbeat_at: null });
+  const { id, rollout_id } = await passedCheck(node);
+  const ago = (seconds) => new Date(Date.now() - seconds * 1000);
+  await fixture.db
+    .updateTable('health_validations')
+    .set({ since: ago(100) })
+    .where('id', '=', id)
+    .execute();
+  const running = { chain_profile_id: chain, status: 'running', strategy: 'rolling', ended_at: null };
+  await fixture.db.updateTable('rollouts').set(running).where('id', '=', rollout_id).execute();
+  const ahead = { metrics: metricsOf({ height: 50 }) };
+  for (const seconds of [90, 65, 40, 15]) {
+    for (const one of areSentriesUp ? [node, sentry] : [node]) await one.report(ahead);
+    await sql`update node_heartbeats set received_at = ${ago(seconds)}
+      where received_at > ${ago(10)} and node_id in (${node.nodeId}, ${sentry.nodeId})`.execute(fixture.db);
+  }
+  await validator.report(signs('SSSS'));
+  await validator.report(signs('SSSSMMMMMMMM'));
+  await validator.set({ height_grew_at: ago(60), signed_at: ago(60) });
+  await node.report(ahead);
+  await node.watch();
+  return { node, validator, rollout_id };
+}
+
+it('a validator whose sentries are all away holds the rollout, and no other node is blamed for it', async () => {
+  const { node, rollout_id } = await watchBesideCutOffValidator({ areSentriesUp: false });
+  expect(await node.incidents()).toEqual([]);
+  expect((await loadHealthHolds(fixture.db, rollout_id)).troubled).toMatchObject([{ regressedAt: null }]);
+});
+
+it('the incident of a node that is blamed for a cut-off validator ends once that validator is well', async () => {
+  const { node, validator } = await watchBesideCutOffValidator({ areSentriesUp: true });
+  expect(await node.incidents(40)).toMatchObject([{ category: 'upgrade_regressed', severity: 'warning' }]);
+  await validator.report({ ...signs('S'.repeat(120)), metrics: metricsOf({ height: 50 }) });
+  expect(await node.incidents(40)).toEqual([]);
+});
+
+it('that incident stays open for a sentry, which may still refuse the validator', async () => {
+  const { node, validator } = await watchBesideCutOffValidator({ areSentriesUp: true });
+  await node.set({ node_type: 'sentry' });
+  await validator.report({ ...signs('S'.repeat(120)), metrics: metricsOf({ height: 50 }) });
+  expect(await node.incidents(40)).toMatchObject([{ category: 'upgrade_regressed' }]);
+});

@@ -1,3 +1,4 @@
+import { SENTRY } from '@hoodcloud/domain/node/node-types';
 import { problemOf } from '@hoodcloud/domain/node-health/node-conditions';
 import { sql } from 'kysely';
 import type { Db } from '../db/database.ts';
@@ -14,6 +15,8 @@ const WELL_MS = 30_000;
 interface Candidate {
   readonly id: string;
   readonly nodeId: string;
+  /** The cut-off validator for which it was blamed. A sentry has none, because it may still refuse one that is well. */
+  readonly validatorId: string | null;
   readonly summary: string;
   readonly details: Readonly<Record<string, unknown>>;
   /** The node has passed a later check or upgrade of the same component, or the upgrade that stalled was undone. */
@@ -32,11 +35,12 @@ export function upgradeIncidents({ db }: Pick<Services, 'db'>): Reconciler {
       const now = at.getTime();
       const open = await loadCandidates(db);
       if (open.length === 0) return 0;
-      const unwell = await loadUnwell(db, at, isAmong(open.map(({ nodeId }) => nodeId)));
-      const well = open.filter(({ nodeId, endsWhenWell }) => {
+      const unwell = await loadUnwell(db, at, isAmong(open.flatMap(nodesOf)));
+      const isWell = (nodeId: string): boolean => {
         const conditions = unwell.get(nodeId)?.conditions;
-        return endsWhenWell && !(conditions && problemOf(conditions));
-      });
+        return !(conditions && problemOf(conditions));
+      };
+      const well = open.filter((one) => one.endsWhenWell && nodesOf(one).every(isWell));
       wellSince = new Map(well.map(({ id }) => [id, wellSince.get(id) ?? now]));
       const over = open.filter(({ id, isSuperseded }) => isSuperseded || now - (wellSince.get(id) ?? now) >= WELL_MS);
       const ended = over.length === 0 ? [] : await withoutUnreached(db, at, over);
@@ -49,6 +53,10 @@ export function upgradeIncidents({ db }: Pick<Services, 'db'>): Reconciler {
       return ended.length;
     },
   };
+}
+
+function nodesOf({ nodeId, validatorId }: Candidate): string[] {
+  return validatorId === null ? [nodeId] : [nodeId, validatorId];
 }
 
 /** A sentry has not recovered before its validator is back. Its incident says what is left to do. */
@@ -65,7 +73,7 @@ async function withoutUnreached(db: Db, now: Date, over: readonly Candidate[]): 
 /** Good health does not show that the keys are right, so lost keys must be back, and added ones need a person. */
 async function loadCandidates(db: Db): Promise<Candidate[]> {
   const { rows } = await sql<Candidate>`
-    select i.id, i.node_id as "nodeId", i.summary, i.details,
+    select i.id, i.node_id as "nodeId", validator.id as "validatorId", i.summary, i.details,
            exists (select from rollout_nodes rn join health_validations v on v.rollout_node_id = rn.id
                     where rn.node_id = i.node_id and v.binary_name = o.binary_name and v.status = 'passed'
                       and v.created_at > i.created_at)
@@ -84,12 +92,15 @@ async function loadCandidates(db: Db): Promise<Candidate[]> {
                   when 'upgrade_stalled' then not i.details @> '{"reasons": [{"code": "network_changed"}]}'
                   when 'upgrade_rollback_failed'
                     then i.details @> '{"was_unwell": true}' and c.running_checksum = own.previous_installed_checksum
-                  else i.details @> '{"was_unwell": true}' end) as "endsWhenWell"
+                  else i.details @> '{"was_unwell": true}' or validator.id is not null end) as "endsWhenWell"
       from incidents i
       join nodes n on n.id = i.node_id
       join rollouts o on o.id = i.rollout_id
       join rollout_nodes own on own.rollout_id = i.rollout_id and own.node_id = i.node_id
       left join node_components c on c.node_id = n.id and c.binary_name = o.binary_name
+      left join nodes validator on i.category = 'upgrade_regressed' and n.node_type <> ${SENTRY}
+       and i.details #>> '{reasons,0,code}' = 'validator_cut_off' and validator.removed_at is null
+       and validator.name = i.details #>> '{reasons,0,params,validator}'
      where i.status <> 'resolved'
        and i.category in ('upgrade_failed', 'upgrade_rollback_failed', 'upgrade_stalled', 'upgrade_regressed')
        and not exists (

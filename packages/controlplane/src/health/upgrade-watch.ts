@@ -12,6 +12,7 @@ import { openIncident } from '../incidents/open-incident.ts';
 import { HAS_HALTED_UNSEEN, IS_AT_HALT_HEIGHT } from '../nodes/at-halt.ts';
 import { mayBeUnwell } from '../nodes/node-conditions.ts';
 import { wakeRollout } from '../temporal/temporal-outbox.ts';
+import { loadSentriesAwayAt } from './behind-sentry.ts';
 import type { ChainEvaluators } from './chain-evaluators.ts';
 import { loadValidations, type OpenValidation } from './open-validations.ts';
 import { inputOf, kindOf } from './validation-input.ts';
@@ -88,6 +89,7 @@ export function upgradeWatch({ db }: Pick<Services, 'db'>, evaluators: ChainEval
         if (until !== null) excusedAt.set(check.id, until);
         const verdict = watchUpgrade({
           ...input,
+          sentriesAwayAt: isLatest && !input.policy.isSentry ? await loadSentriesAwayAt(db, check, at) : null,
           excusedAt: excusedAt.get(check.id) ?? 0,
           ...(wasForced && { readings: [] }),
         });

@@ -232,7 +232,7 @@ export interface HealthInput {
   readonly bystanders?: readonly Bystander[];
   /** Why a sentry is not known to serve its validators again, although none is seen to have stopped signing. */
   readonly validatorDoubt?: Reason;
-  /** The last moment of the check at which none of its chain's sentries was seen to follow the chain, if there was one. */
+  /** The last moment since the upgrade at which none of its chain's sentries was seen to follow the chain, if there was one. */
   readonly sentriesAwayAt?: number | null;
   /** How long the upgrade had the node down. */
   readonly downtimeMs?: number | null;

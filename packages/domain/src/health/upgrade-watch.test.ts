@@ -74,6 +74,18 @@ test.each([
   expect(watch('..........', { bystanders, isLatest: true, commandEndedAt: 0 })).toBe(expected);
 });
 
+test.each([
+  ['are still away', 100_000, 'doubtful'],
+  ['were away when it stopped', 45_000, 'doubtful'],
+  ['were back before it stopped', 5_000, 'regressed'],
+])('a validator gets no blocks, and its sentries %s', (_, sentriesAwayAt, expected) => {
+  for (const [status, signedAt] of Object.entries({ not_signing: 20_000, signing: 100_000 })) {
+    const bystanders = [{ name: 'v', signedAt, stillMs: 90_000, height: 1, signing: { unit: 'block', status } }];
+    const more = { bystanders, isLatest: true, commandEndedAt: 0, sentriesAwayAt };
+    expect(watch('..........', more)).toBe(`${expected} validator_cut_off`);
+  }
+});
+
 test.each(['first', 'last'])('a validator that catches up and is listed %s hides no other', (place) => {
   const validator = (name, status, height, awayAt) => ({
     ...{ name, height, awayAt, signedAt: 0, stillMs: 0 },

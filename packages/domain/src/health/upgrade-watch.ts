@@ -101,7 +101,8 @@ function bySymptoms(readings: readonly HealthReading[], input: WatchInput): Watc
   const misses = missesMore(life, baseline ? { ...input, baseline } : input);
   if (misses?.isCertain) verdicts.push({ kind: 'regressed', reason: misses.reason });
   const silenced = input.isLatest && policy.kind !== 'fork' ? silencesValidator(life, input) : null;
-  if (silenced) verdicts.push({ kind: silenced.isCertain ? 'regressed' : 'doubtful', reason: silenced.reason });
+  const isBlamed = silenced?.isCertain && !silenced.lacksWitness;
+  if (silenced) verdicts.push({ kind: isBlamed ? 'regressed' : 'doubtful', reason: silenced.reason });
   return verdicts.find(({ kind }) => kind === 'regressed') ?? verdicts[0] ?? { kind: 'well' };
 }
 

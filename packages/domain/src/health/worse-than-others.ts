@@ -139,7 +139,7 @@ const STILL_MS = 8_000;
 
 /**
  * Whether an unchanged validator, which signed until the node was stopped, has stopped since, or may no longer reach it.
- * @returns `hasNoBlocks` if it is cut off from a chain that the node follows
+ * @returns `hasNoBlocks` if it is cut off from a chain that the node follows, and `lacksWitness` if it lost its sentries
  */
 export function silencesValidator(
   answered: readonly HealthReading[],
@@ -178,6 +178,7 @@ export function silencesValidator(
     }),
     hasNoBlocks: hasNoBlocks(victim),
     isCertain: input.now - silentSince >= RECONNECT_MS && hasHadTime(servesSince, input),
+    lacksWitness: (input.sentriesAwayAt ?? -Infinity) >= Math.min(victim.signedAt, input.now - victim.stillMs),
   };
 }
 
