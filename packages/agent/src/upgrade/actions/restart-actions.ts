@@ -1,6 +1,7 @@
 import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
 import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
-import type { BeforeState, UpgradeAction } from '../executor/action.ts';
+import type { BeforeState, Component, UpgradeAction } from '../executor/action.ts';
+import { mayHaveHalted } from '../fork/halt-notice.ts';
 import type { AttemptRecord, KeyChange } from '../record/attempt-record.ts';
 import { readDocument } from './edited-configs.ts';
 
@@ -13,7 +14,24 @@ export function reachedStop({ progress }: AttemptRecord): boolean {
   return progress.steps.some(({ name }) => name === 'stop_node');
 }
 
-export function writeKey(record: AttemptRecord, { path, edit, previous, outlastsUndo }: KeyChange): UpgradeAction {
+/** Whether the node has halted at the height that this restart has set. Without it, the old binary would pass the fork. */
+async function hasHaltedOnKey({ restart, progress }: AttemptRecord, component: Component): Promise<boolean> {
+  const height = typeof restart === 'object' ? Number(restart.edit.keys[0]?.value) : 0;
+  const isWritten = progress.steps.some(({ name }) => name === 'write_configs');
+  return height > 0 && isWritten && mayHaveHalted(component, height);
+}
+
+/** Whether a restart that seems to have failed has done its work. A node that is still held needs the undo's start. */
+export async function endedInHalt(record: AttemptRecord, component: Component): Promise<boolean> {
+  if (!(await hasHaltedOnKey(record, component))) return false;
+  return (await component.runtime.status().catch(() => null))?.held === false;
+}
+
+export function writeKey(
+  record: AttemptRecord,
+  component: Component,
+  { path, edit, previous, outlastsUndo }: KeyChange,
+): UpgradeAction {
   const write = async (runtime: RuntimeAdapter, keys: FileEdit['keys']): Promise<void> => {
     const document = await readDocument(runtime, path, edit);
     const edited = document.edit(keys);
@@ -26,7 +44,8 @@ export function writeKey(record: AttemptRecord, { path, edit, previous, outlasts
     execute: ({ runtime }) => write(runtime, edit.keys),
     compensate: async ({ runtime }) => {
       const keys = edit.keys.map((key) => ({ ...key, value: previous }));
-      if (!(outlastsUndo && reachedStop(record))) await write(runtime, keys);
+      const stays = (outlastsUndo && reachedStop(record)) || (await hasHaltedOnKey(record, component));
+      if (!stays) await write(runtime, keys);
     },
   };
 }

@@ -12,6 +12,7 @@ import { backupHomeOf, backupRoot } from '../../runtime/backup/backup-manifest.t
 import { EXIT_LOG_LINES, errorLines } from '../../runtime/service/error-line.ts';
 import { dependsOnDataDir } from '../actions/checkpoint-actions.ts';
 import { keepsRelease } from '../actions/keep-release.ts';
+import { endedInHalt } from '../actions/restart-actions.ts';
 import { hookLogName } from '../actions/vendor-hook.ts';
 import { artifactFor } from '../cosmovisor/cosmovisor-fork.ts';
 import type { Component } from '../executor/action.ts';
@@ -71,7 +72,9 @@ export async function runAttempt(
     onSaveFailed,
     // Without an action, every step has succeeded and only the record could not be written.
     keepsChanges: async ({ action }) =>
-      (way === 'confirmation' || action === null) && mustKeepRunning(record, component),
+      record.restart
+        ? endedInHalt(record, component)
+        : (way === 'confirmation' || action === null) && mustKeepRunning(record, component),
     beforeUndo: async () => {
       record.progress.keepsRelease ??= await keepsRelease(record, params).catch(() => false);
       await keepLog(environment, component, record);

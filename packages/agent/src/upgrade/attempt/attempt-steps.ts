@@ -88,7 +88,7 @@ export async function stepsOf(
 
 /** The release stays. The key is written before the stop, so that a file that cannot be written costs no restart. */
 function restartSteps(attempt: Attempt, cause: RestartCause): AttemptSteps {
-  const write = cause === 'reconnect' ? [] : [writeKey(attempt.record, cause)];
+  const write = cause === 'reconnect' ? [] : [writeKey(attempt.record, attempt.component, cause)];
   const upgrade = needsRestart(attempt.record.before)
     ? [
         ...hooksAt(attempt, 'before_stop'),

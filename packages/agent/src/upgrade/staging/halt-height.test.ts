@@ -1,8 +1,10 @@
+import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { ArtifactKind, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { isPermanentError } from '@hoodcloud/domain/attempt/failure-class';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { planRollback } from '../../local-cli/rollback/rollback-plan.ts';
 import { ConfigAgent, type Fields } from '../../testing/upgrade/config-agent.ts';
 import { AttemptStore, attemptInProgress } from '../record/attempt-store.ts';
@@ -194,4 +196,74 @@ it('is neither set nor cleared by a restart that would start another binary', as
   await agent.send(Operation.STAGE, armed());
   await afterMakeInstall(Operation.UNSTAGE, staged());
   expectRunning(500, 1);
+});
+
+describe('a node that is at the fork while its height is set', () => {
+  const HALT = 'panic: Failed to process committed block (500:A24A): halt per configuration height 500 time 0';
+
+  /** The old binary exits whenever it has read a height. */
+  function exitsWith(line: string): void {
+    const { host } = agent;
+    const old = host.installed;
+    host.onStart = (checksum) => {
+      const exits = checksum === old && host.configs.get(PATH) !== appToml(0);
+      host.behaviours.set(old, exits ? 'crashes' : 'runs');
+      if (exits) host.log.push(line);
+    };
+  }
+
+  async function expectHaltedThenSwapped(): Promise<void> {
+    expect([agent.host.configs.get(PATH), agent.host.process]).toEqual([appToml(500), null]);
+    expect(await (await StagedCommands.open(agent.stateDir)).of('node')).toMatchObject({ attemptId: 'first' });
+    expect(await agent.send(Operation.UPGRADE, staged())).toMatchObject({ ...COMPLETED, runningChecksum: agent.target });
+    expect(agent.host.configs.get(PATH)).toBe(appToml(0));
+  }
+
+  it('keeps it if the node halts as soon as it has started', async () => {
+    exitsWith(HALT);
+    expect(await agent.send(Operation.STAGE, armed())).toMatchObject(COMPLETED);
+    await expectHaltedThenSwapped();
+  });
+
+  it.each(['after:write_configs', 'after:stop_node', 'before:start_node'])(
+    'keeps it after a power loss at %s that lasts through the fork',
+    async (point) => {
+      await agent.dieAt(point, Operation.STAGE, armed());
+      exitsWith(HALT);
+      if (agent.host.process) agent.host.crash();
+      await agent.resume();
+      expect(agent.host.configs.get(PATH)).toBe(appToml(500));
+      expect(await agent.send(Operation.STAGE, armed())).toMatchObject(COMPLETED);
+      await expectHaltedThenSwapped();
+    },
+  );
+
+  it('keeps it if the stop of the halted node fails', async () => {
+    const failed = await agent.send(Operation.STAGE, armed(), async (point) => {
+      if (point !== 'after:stop_node') return;
+      agent.host.log.push(HALT);
+      throw new Error('made to fail');
+    });
+    expect(failed).toMatchObject({ errorCode: 'config_edit_refused' });
+    expectRunning(500, 1);
+  });
+
+  it.each(['panic: invalid app.toml', HALT.replaceAll('500', '400')])('takes it back after "%s"', async (line) => {
+    exitsWith(line);
+    expect(await agent.send(Operation.STAGE, armed())).toMatchObject({ errorCode: 'config_edit_refused' });
+    expectRunning(0, 2);
+  });
+
+  it.each([
+    [500, 500, 1],
+    [501, 0, 0],
+  ])('with block %i, is armed with the height %i after %i restarts', async (block, height, starts) => {
+    const rpc = createServer((_, response) => response.end(`{"latest_block_height":"${block}"}`)).listen(0, '127.0.0.1');
+    onTestFinished(() => void rpc.close());
+    await once(rpc, 'listening');
+    await mkdir(join(agent.dataDir, 'config'), { recursive: true });
+    await writeFile(join(agent.dataDir, 'config/config.toml'), `[rpc]\nladdr = "tcp://127.0.0.1:${rpc.address().port}"`);
+    expect(await agent.send(Operation.STAGE, armed())).toMatchObject(COMPLETED);
+    expectRunning(height, starts);
+  });
 });

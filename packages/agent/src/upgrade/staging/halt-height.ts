@@ -17,6 +17,7 @@ import type { RunEnvironment } from '../attempt/attempt-run.ts';
 import { asRestart, type Restart, restartNode } from '../attempt/restart.ts';
 import type { Component } from '../executor/action.ts';
 import { mayHaveHalted } from '../fork/halt-notice.ts';
+import { readStoredHeight } from '../fork/recalled-heights.ts';
 import type { AttemptRecord, KeyChange } from '../record/attempt-record.ts';
 import { readConfigEdit } from '../record/read-config-edits.ts';
 
@@ -42,7 +43,8 @@ interface HaltSetting {
 /**
  * Sets the fork's halt height when the node is armed, and restarts the node, which reads it only at its start. Arming
  * again does not restart it. Disarming keeps the height: if the fork happens, the old binary must not run past it.
- * @throws AgentError `config_edit_refused`, or the reason why the restart failed; the earlier value is back then
+ * @throws AgentError `config_edit_refused`, or the reason why the restart failed; the earlier value is back then,
+ *   unless the node has halted at the height
  */
 export async function setHaltHeight(environment: RunEnvironment, command: Restart): Promise<void> {
   const { component, payload, request } = command;
@@ -60,6 +62,8 @@ export async function setHaltHeight(environment: RunEnvironment, command: Restar
   }
   const record = { attemptId: request.attemptId, height, cleared: isOurs ? earlier.cleared : isSet ? 0 : value };
   if (isSet && (isOurs || (await startedAfter(component, path)))) return writeRecord(component, record);
+  // A node that is past the height would only crash on it, and is swapped at once anyway.
+  if (((await readStoredHeight(component.dataDir)) ?? 0) > height) return;
   // A value that the operator wrote becomes the agent's only once the node has read it.
   if (!isSet) await writeRecord(component, { ...record, ...(isOurs && { replaces: Number(value) }) });
   await restart(environment, command, 'set', { path, edit: setting.edit, previous: value }).catch(
