@@ -336,10 +336,12 @@ it.each(['maintenance', 'syncing'])(
 );
 
 it.each([
-  ['is unanswered', null, true],
-  ['ended after that report', 30, true],
-  ['had ended before', 90, false],
-])('a silent host was last seen stopped, and the command of its skipped upgrade %s', async (_, endedAgo, mayRun) => {
+  ['its skipped upgrade is unanswered', 'UPGRADE', null, true],
+  ['its skipped upgrade ended after that report', 'UPGRADE', 30, true],
+  ['its skipped upgrade had ended before', 'UPGRADE', 90, false],
+  ['its restart for a halt height is unanswered', 'STAGE', null, true],
+  ['its staging is unanswered', 'STAGE', null, false],
+])('a silent host was last seen stopped, and the command of %s', async (_, operation, endedAgo, mayRun) => {
   const { old, open } = await failedOver();
   const { db } = fixture;
   const rollout_id = await insertRollout(db, { status: 'canceled', ended_at: new Date() });
@@ -347,9 +349,12 @@ it.each([
   await sql`
     insert into agent_commands (node_id, rollout_id, rollout_node_id, attempt_id, operation, payload, workflow_id,
                                 created_at, deadline_at, status, outcome, ended_at)
-    select node_id, rollout_id, id, id, 'UPGRADE', '', '', now() - interval '2 minutes', now(),
+    select node_id, rollout_id, id, id, ${operation}, '', '', now() - interval '2 minutes', now(),
            ${endedAgo ? 'completed' : 'acknowledged'}, ${endedAgo && 'completed'}, now() - make_interval(secs => ${endedAgo})
       from rollout_nodes where rollout_id = ${rollout_id}`.execute(db);
+  await sql`insert into halt_restarts (rollout_node_id, goal, status, baseline)
+            select id, 'armed', 'ended', ${mayRun ? '{}' : null}::jsonb from rollout_nodes
+             where rollout_id = ${rollout_id} and ${operation === 'STAGE'}`.execute(db);
   await silence(old);
   expect((await open()).some(({ summary }) => summary.includes('was not seen to stop'))).toBe(mayRun);
 });

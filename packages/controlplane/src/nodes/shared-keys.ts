@@ -47,10 +47,15 @@ export const IS_UNREADABLE = sql`coalesce(starts_with(c.health_error, ${UNREADAB
 
 export const MAY_RUN = sql`(c.active or c.in_transition or ${IS_UNREADABLE})`;
 
-/** Its last report is from the middle of a command, which may have started it since. That outlasts a skip or a cancel. */
-const WAS_IN_COMMAND = sql`exists (
+/**
+ * Its last report is from the middle of a command that restarts it, so it may have been started since. That outlasts a
+ * skip or a cancel.
+ */
+export const WAS_IN_COMMAND = sql`exists (
   select from rollout_nodes rn join agent_commands a on a.rollout_node_id = rn.id
-   where rn.node_id = n.id and a.operation in ('UPGRADE', 'COMPENSATE')
+    left join halt_restarts hr on hr.rollout_node_id = rn.id
+   where rn.node_id = n.id
+     and (a.operation in ('UPGRADE', 'COMPENSATE') or a.operation in ('STAGE', 'UNSTAGE') and hr.baseline is not null)
      and c.updated_at between a.created_at and coalesce(a.ended_at, 'infinity'))`;
 
 /** Every component of these nodes, by node id and name. */

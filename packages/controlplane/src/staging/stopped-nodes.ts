@@ -28,8 +28,8 @@ export async function followStoppedNodes(db: Database): Promise<void> {
        and (rn.status = 'pending' or rn.status = 'skipped' and rn.status_reason in ('stopped_before_fork', 'retry_by_operator'))
      group by r.id`.execute(db);
   for (const { id, chain, swapped } of rows) {
-    // A node that cannot be read may be in its swap.
-    const behind = (await loadUncrossedForks(db, chain)).filter((one) => one.rollout.id === id && !one.isUnreadable);
+    // Nobody has stopped a node that only seems to be down, so the rollout waits for it.
+    const behind = (await loadUncrossedForks(db, chain)).filter((one) => one.rollout.id === id && !one.onlySeemsDown);
     const positions = new Map(behind.map(({ nodeId, position }) => [nodeId, position]));
     if (positions.size + swapped.length === 0) continue;
     await db.transaction().execute(async (tx) => {

@@ -4,7 +4,7 @@ import { compareVersions } from '@hoodcloud/domain/release/find/compare-versions
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { DOWN_AS } from '../../nodes/down-as.ts';
-import { IS_UNREADABLE } from '../../nodes/shared-keys.ts';
+import { IS_UNREADABLE, WAS_IN_COMMAND } from '../../nodes/shared-keys.ts';
 import { planNameOf } from '../release/release-spec.ts';
 import type { RolloutRow } from '../store/rollout-row.ts';
 import { loadForkPositions } from './load-fork-positions.ts';
@@ -15,8 +15,8 @@ export interface UncrossedFork {
   readonly rollout: RolloutRow;
   readonly position: ForkPosition;
   readonly isStandby: boolean;
-  /** Its runtime does not answer, so it only seems to be down. */
-  readonly isUnreadable: boolean;
+  /** Its runtime does not answer, or its agent was restarting it. */
+  readonly onlySeemsDown: boolean;
 }
 
 /** For all components of a chain, the earliest fork first. */
@@ -49,7 +49,7 @@ async function loadOfRollout(db: Db, rollout: RolloutRow): Promise<UncrossedFork
     .leftJoin('node_config_state as s', (join) => join.onRef('s.node_id', '=', 'n.id').on('s.binary_name', '=', binary))
     .select(['n.id', 'rn.status_reason as statusReason', 'rn.stage_goal as stageGoal', 's.binary_version as version'])
     .select([sql<boolean>`c.crashed or not c.active`.as('hasExited'), DOWN_AS.as('downAs')])
-    .select(sql<boolean>`${IS_UNREADABLE}`.as('isUnreadable'))
+    .select(sql<boolean>`(${IS_UNREADABLE} or ${WAS_IN_COMMAND})`.as('onlySeemsDown'))
     .where('rn.rollout_id', '=', rollout.id)
     .where('rn.status', 'in', ['pending', 'skipped'])
     .where('rn.attempt_count', '=', 0)
@@ -63,11 +63,11 @@ async function loadOfRollout(db: Db, rollout: RolloutRow): Promise<UncrossedFork
     rows.map(({ id }) => id),
   );
   return rows.flatMap((row) => {
-    const { id, version, hasExited, downAs, isUnreadable } = row;
+    const { id, version, hasExited, downAs, onlySeemsDown } = row;
     const position = positions.get(id);
     const hasRelease = version === target || (compareVersions(version ?? '', target) ?? -1) >= 0;
     if (position === undefined || (hasExited && hasRelease)) return [];
     const isBehind = isKeptArmed(row) || (hasExited && isDownBeforeFork(position, fork));
-    return isBehind ? [{ nodeId: id, rollout, position, isStandby: downAs === 'standby', isUnreadable }] : [];
+    return isBehind ? [{ nodeId: id, rollout, position, isStandby: downAs === 'standby', onlySeemsDown }] : [];
   });
 }
