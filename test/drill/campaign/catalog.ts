@@ -23,6 +23,7 @@ async function load<T>(kind: string): Promise<Map<string, T>> {
 export function momentsOf(operation: Operation, disturbance: Disturbance): Moment[] {
   if (disturbance.needsRollout && operation.hasNoRollout) return [];
   if (disturbance.forkOnly && !operation.isFork) return [];
+  if (disturbance.needsHaltHeight && !operation.setsHaltHeight) return [];
   return disturbance.moments.filter((moment) => moment !== 'armed' || operation.isFork);
 }
 

@@ -49,6 +49,8 @@ export interface NodeTruth {
   readonly keyFile: string | null;
   readonly signedHeight: number | null;
   readonly moniker: string | null;
+  /** In `app.toml`, which the node reads at its start. */
+  readonly haltHeight: number | null;
   readonly agentProcess: string | null;
   /** What the lab has appended to the running binary. */
   readonly agentRelease: string | null;

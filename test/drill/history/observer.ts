@@ -72,6 +72,7 @@ async function nodeOn(host: Host): Promise<NodeTruth> {
     keyFile: orNull(() => describeKey(file('config/priv_validator_key.json'))),
     signedHeight: orNull(() => Number(JSON.parse(file('data/priv_validator_state.json')).height)),
     moniker: orNull(() => /^moniker = "(.*)"/m.exec(file('config/config.toml'))?.[1]),
+    haltHeight: orNull(() => Number(/^halt-height = (\d+)/m.exec(file('config/app.toml'))?.[1]) || null),
     agentProcess: agent,
     agentRelease: agent && releaseIn(`${agent}/exe`),
     sidecarRelease: sidecar && releaseIn(`${sidecar}/exe`),

@@ -7,6 +7,7 @@ import type { Operation } from '../run/scenario.ts';
 export const operation: Operation = {
   releases: PATCH_RELEASES,
   isFork: true,
+  setsHaltHeight: true,
   async perform(run, kind, reach) {
     await reach('before');
     // Arming restarts each node in turn.

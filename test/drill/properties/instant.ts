@@ -30,6 +30,7 @@ interface Past {
   /** The chain's height at the first vote since this process began; null before that. */
   readonly firstVote: number | null;
   readonly wasCalledReady: boolean;
+  readonly hadHaltHeight: boolean;
   /** It has run since the rollout said that leaving it stopped had cost nothing. */
   readonly ranUnharmed: boolean;
 }
@@ -45,6 +46,7 @@ const NO_PAST: Past = {
   upAt: Number.NEGATIVE_INFINITY,
   firstVote: null,
   wasCalledReady: false,
+  hadHaltHeight: false,
   ranUnharmed: false,
 };
 
@@ -157,6 +159,7 @@ export class Instant {
         ? null
         : (past.firstVote ?? (this.sample.votes.endsWith('.') ? this.sample.height : null)),
       ranUnharmed: said === null ? past.ranUnharmed : isUnharmed && (past.ranUnharmed || node.height !== null),
+      hadHaltHeight: past.hadHaltHeight || Boolean(node.haltHeight),
       wasCalledReady:
         past.wasCalledReady ||
         (said?.rollout?.version === this.history.fork?.release && said?.rollout?.readyForFork.includes(name) === true),

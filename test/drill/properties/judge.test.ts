@@ -88,6 +88,12 @@ const PLANTED = [
     span('stopped', 'rpc', 20),
   ],
   [
+    'passed-the-halt-height',
+    (sample) => rpc({ haltHeight: sample.at < 22 ? 110 : null })(sample),
+    FORK,
+    span('called-off'),
+  ],
+  [
     'went-back-at-the-fork',
     (sample) => rpc({ release: sample.at < 40 ? 'v2.0.0' : 'v1.0.1' })(sample),
     FORK,

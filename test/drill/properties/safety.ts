@@ -84,6 +84,13 @@ export const forksAreCrossed: Property = {
     const isExcused = now.was('called-off') || now.was('stopped', name) || now.was('impaired', name);
     return said.rollout.nodes[name] === 'skipped' && !isExcused && 'works, and was skipped for the fork';
   }),
+  'passed-the-halt-height': forEachNode(0, (now, name, { release, height }) => {
+    const { fork } = now.history;
+    if (fork === undefined || !now.past(name).hadHaltHeight || !release?.startsWith('v1.')) return false;
+    // The block store is one ahead of what a halted node has applied.
+    const isPast = (height ?? 0) > fork.height + 1;
+    return isPast && !now.was('called-off') && `was to halt at ${fork.height}, and is at ${height} on ${release}`;
+  }),
   'went-back-at-the-fork': forEachNode(0, (now, name, { release }) => {
     const before = now.past(name).release;
     const isBack = now.hasForked && before?.startsWith('v2.') && release?.startsWith('v1.');

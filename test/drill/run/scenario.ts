@@ -17,6 +17,7 @@ export interface Operation extends Part {
   readonly releases: readonly ReleaseKind[];
   /** It has the moment `armed`, and swaps every node whatever the release. */
   readonly isFork?: true;
+  readonly setsHaltHeight?: true;
   /** No rollout of it is running that could be paused or canceled. */
   readonly hasNoRollout?: true;
   /** The node that it changes, if not all. */
@@ -36,6 +37,7 @@ export interface Disturbance extends Part {
    */
   readonly hits: readonly ('host' | 'key' | 'server' | 'chain')[];
   readonly needsRollout?: true;
+  readonly needsHaltHeight?: true;
   /** It is over before the operation, or meets a step that all share. `failover` gives the others a failed-over fleet. */
   readonly patchOnly?: true;
   /** Elsewhere an undo is the right answer to it, which the bad releases already cover, or a shorter one does as well. */

@@ -106,27 +106,30 @@ describe('a node that is down through a fork', () => {
     expect([(await rowOfB(fork)).status, (await detail(fork)).status]).toEqual(['pending', 'running']);
   });
 
-  it.each(['STAGE', 'UPGRADE'])('is waited for if its last report is from a restart by its agent (%s)', async (operation) => {
-    const { chain, b, cross, rowOfB } = await pair({ key: 'other' });
-    const fork = await chain.start('v2.0.0', 'b', FORK);
-    const { id } = await rowOfB(fork);
-    await sql(`insert into halt_restarts (rollout_node_id, goal, baseline) values ($1, 'armed', '{}')`, id);
-    await sql(
-      `insert into agent_commands (node_id, rollout_node_id, attempt_id, operation, payload, workflow_id, deadline_at,
+  it.each(['STAGE', 'UPGRADE'])(
+    'is waited for if its last report is from a restart by its agent (%s)',
+    async (operation) => {
+      const { chain, b, cross, rowOfB } = await pair({ key: 'other' });
+      const fork = await chain.start('v2.0.0', 'b', FORK);
+      const { id } = await rowOfB(fork);
+      await sql(`insert into halt_restarts (rollout_node_id, goal, baseline) values ($1, 'armed', '{}')`, id);
+      await sql(
+        `insert into agent_commands (node_id, rollout_node_id, attempt_id, operation, payload, workflow_id, deadline_at,
                                    status, outcome, ended_at, result_taken_at)
        values ($1, $2, 'restart', $3, '', '', now(), 'completed', 'completed', now() + interval '1 hour', now())`,
-      b,
-      id,
-      operation,
-    );
-    await sql('update node_components set updated_at = now() where node_id = $1', b);
-    await cross(fork);
-    expect([(await rowOfB(fork)).status, await succeeded(fork)]).toEqual(['pending', 'unknown']);
+        b,
+        id,
+        operation,
+      );
+      await sql('update node_components set updated_at = now() where node_id = $1', b);
+      await cross(fork);
+      expect([(await rowOfB(fork)).status, await succeeded(fork)]).toEqual(['pending', 'unknown']);
 
-    await sql(`update node_components set updated_at = now() + interval '2 hours' where node_id = $1`, b);
-    await chain.settle();
-    expect(await rowOfB(fork), 'a later report shows that it stays down').toMatchObject(KEPT);
-  });
+      await sql(`update node_components set updated_at = now() + interval '2 hours' where node_id = $1`, b);
+      await chain.settle();
+      expect(await rowOfB(fork), 'a later report shows that it stays down').toMatchObject(KEPT);
+    },
+  );
 
   it.each([true, false])('is a problem if nothing signs in its place (crashed: %s)', async (crashed) => {
     const { chain, cross, rowOfB } = await pair({ crashed, key: 'other' });

@@ -215,7 +215,10 @@ describe('a node that is at the fork while its height is set', () => {
   async function expectHaltedThenSwapped(): Promise<void> {
     expect([agent.host.configs.get(PATH), agent.host.process]).toEqual([appToml(500), null]);
     expect(await (await StagedCommands.open(agent.stateDir)).of('node')).toMatchObject({ attemptId: 'first' });
-    expect(await agent.send(Operation.UPGRADE, staged())).toMatchObject({ ...COMPLETED, runningChecksum: agent.target });
+    expect(await agent.send(Operation.UPGRADE, staged())).toMatchObject({
+      ...COMPLETED,
+      runningChecksum: agent.target,
+    });
     expect(agent.host.configs.get(PATH)).toBe(appToml(0));
   }
 
@@ -258,11 +261,17 @@ describe('a node that is at the fork while its height is set', () => {
     [500, 500, 1],
     [501, 0, 0],
   ])('with block %i, is armed with the height %i after %i restarts', async (block, height, starts) => {
-    const rpc = createServer((_, response) => response.end(`{"latest_block_height":"${block}"}`)).listen(0, '127.0.0.1');
+    const rpc = createServer((_, response) => response.end(`{"latest_block_height":"${block}"}`)).listen(
+      0,
+      '127.0.0.1',
+    );
     onTestFinished(() => void rpc.close());
     await once(rpc, 'listening');
     await mkdir(join(agent.dataDir, 'config'), { recursive: true });
-    await writeFile(join(agent.dataDir, 'config/config.toml'), `[rpc]\nladdr = "tcp://127.0.0.1:${rpc.address().port}"`);
+    await writeFile(
+      join(agent.dataDir, 'config/config.toml'),
+      `[rpc]\nladdr = "tcp://127.0.0.1:${rpc.address().port}"`,
+    );
     expect(await agent.send(Operation.STAGE, armed())).toMatchObject(COMPLETED);
     expectRunning(height, starts);
   });
