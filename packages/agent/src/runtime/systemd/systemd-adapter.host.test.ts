@@ -13,7 +13,7 @@ const SAMPLES: Readonly<Record<string, RegExp>> = {
   'trial-run': /shipped unit/,
   'unit-stops': /./,
   'unit-crashes':
-    /is enabled and (exited|was stopped$)|is disabled and was killed|never ran|lock|standby|activating|respawn/,
+    /is enabled and (exited|was stopped$)|is disabled and was killed|never ran|lock|standby|activating|respawn|just restarted/,
 };
 
 const FILES: readonly (readonly [title: string, file: string])[] = [

@@ -213,7 +213,8 @@ export class SystemdService {
 
   async logTail(maxLines: number): Promise<string[]> {
     const { view } = await this.#control.look();
-    return this.#log.tail(maxLines, view.invocationId);
+    // In a crash loop, the current run may not have said yet why the one before it ended.
+    return this.#log.tail(maxLines, view.restarts > 0 ? '' : view.invocationId);
   }
 
   async #launchUnlessBegun(found: StatusSample, signal: AbortSignal): Promise<void> {

@@ -64,7 +64,7 @@ export class UnitLog {
 
   /**
    * Last lines since the latest start, of the program and of systemd about it, oldest first. A unit that the agent has
-   * not started in this boot gives the lines of its current run.
+   * not started in this boot gives the lines of the run `invocationId`, or of all runs if that is empty.
    * @throws RuntimeError `journal_unreadable`
    */
   async tail(maxLines: number, invocationId: string): Promise<string[]> {

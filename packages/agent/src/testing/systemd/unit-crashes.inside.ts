@@ -170,3 +170,13 @@ it('counts a respawn by a wrapper as a restart, and fails a start by it', async 
   });
   expect((await adapter.status()).restarts).toBeGreaterThan(0);
 });
+
+it('shows why a unit exited that systemd has just restarted, although its agent never started it', async () => {
+  const once = 'if [ -e %FOLDER%/ran ]; then exec sleep 600; fi; touch %FOLDER%/ran; echo halted; sleep 0.2; exit 1';
+  unit = await UnitUnderTest.write({ service: `ExecStart=/bin/bash -c '${once}'\nRestart=always\nRestartSec=10ms` });
+  const adapter = await unit.prepared();
+  await systemctl('start', unit.name);
+  await reaches('NRestarts', '1');
+  await reaches('SubState', 'running');
+  expect(await adapter.logTail(50)).toContain('halted');
+});
