@@ -122,7 +122,7 @@ it.each([
   await block();
   await chain.control(fork, 'cancel');
   expect(await states()).toEqual(['staged', 'staged']);
-  expect((await rowThatIs('staged')).stage_error).toContain('audit');
+  expect((await rowThatIs('staged')).stage_error).toMatch(/^its halt height is still set.*audit/);
   await chain.moveTo(FORK_HEIGHT - 500);
   await chain.settle();
   expect(await states()).toEqual(['unstaged', 'unstaged']);
@@ -133,6 +133,7 @@ it('a cancel queues no restart for an offline agent, which would run it whenever
   await sql(`update nodes set last_heartbeat_at = '2020-01-01' where id = $1`, chain.nodes.get('a'));
   await chain.control(fork, 'cancel');
   expect(await states()).toEqual(['staged', 'unstaged']);
+  expect((await rowThatIs('staged')).stage_error).toMatch(/^its halt height is still set.*agent is back/);
 });
 
 it('a replacement that is canceled before its agents have answered does not restart them together', async () => {

@@ -60,12 +60,23 @@ async function turnOf(tx: Db, due: readonly DueRestart[], context: DecisionConte
   return turn;
 }
 
+const WAITS: Readonly<Record<DueRestart['goal'], string>> = {
+  armed: 'its restart for the halt height waits',
+  unstaged: 'its halt height is still set, and the restart that clears it waits',
+};
+
+/** For an offline node of a fork that was called off. */
+export async function noteHeightKept(tx: Db, { id, stage_state, stage_error }: StagedNode): Promise<void> {
+  const why = 'its halt height is still set, and is cleared when its agent is back';
+  if (stage_error !== why && stage_state !== 'not_ready') await noteStageWait(tx, id, why, false);
+}
+
 async function noteWaits(tx: Db, due: readonly DueRestart[], { waiting }: RestartTurn): Promise<void> {
   const named = await nameNodesIn(tx, [...waiting.values()]);
   const reasons = new Map([...waiting.keys()].map((nodeId, index) => [nodeId, named[index]]));
-  for (const { node } of due) {
+  for (const { node, goal } of due) {
     const reason = reasons.get(node.node_id);
-    const why = reason && `its restart for the halt height waits: ${messageOf(reason)}`;
+    const why = reason && `${WAITS[goal]}: ${messageOf(reason)}`;
     // A staging error says more, and the row keeps it.
     if (why && why !== node.stage_error && node.stage_state !== 'not_ready')
       await noteStageWait(tx, node.id, why, reason.code === 'restart_unhealthy');

@@ -37,7 +37,7 @@ import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
 import { type ArmingGates, loadArmingGates } from './arming-gates.ts';
 import { armingMetric } from './arming-metric.ts';
 import { handOverNode, type StagedNode } from './hand-over-node.ts';
-import { type DueRestart, mayRestart, reserveRestart } from './reserve-restart.ts';
+import { type DueRestart, mayRestart, noteHeightKept, reserveRestart } from './reserve-restart.ts';
 
 /** Limits concurrent downloads per rollout, since they share the release server and the chain's bandwidth. */
 export const STAGED_AT_ONCE = 20;
@@ -113,6 +113,8 @@ async function sendForRollout(
     if (goal && goal !== 'staged' && setsHaltHeight && !handover.earlier?.setsHaltHeight && mayRestart(node, goal)) {
       const first = beforeRestart(goal, handover.earlier ? { ...row, stageGoal: row.stageGoal ?? 'staged' } : row);
       if (first === 'restart') restarts.push({ node, goal });
+      if (first === null && goal === 'unstaged' && !row.online && node.stage_state !== 'unstaged')
+        await noteHeightKept(tx, node);
       goal = first === 'staged' ? first : null;
     }
     if (goal === null) continue;
