@@ -95,6 +95,8 @@ export interface RolloutSaid {
   readonly unharmed?: readonly string[];
   /** The nodes whose swap is said to have cost no block. */
   readonly missedNothing?: readonly string[];
+  /** The nodes that were skipped because they ran the release already. */
+  readonly upToDate?: readonly string[];
 }
 
 export interface Notification {

@@ -59,6 +59,7 @@ async function newestRollout(api: Api): Promise<RolloutSaid | null> {
       .filter((row) => row.downtime_ms === 0 || (row.left_stopped && countsNoMiss(row)))
       .map(({ node_name }) => node_name),
     missedNothing: rows.filter(hasMissedNothing).map(({ node_name }) => node_name),
+    upToDate: rows.filter((row) => row.status_reason?.code === 'already_at_target').map(({ node_name }) => node_name),
   };
 }
 

@@ -140,6 +140,12 @@ const PLANTED = [
     span('rekeyed', 'validator'),
   ],
   [
+    'swapped-without-a-check',
+    (sample) =>
+      rollout({ version: 'v2.0.0', nodes: { rpc: 'pending' }, upToDate: sample.at > 40 ? ['rpc'] : [] })(sample),
+    FORK,
+  ],
+  [
     'never-blamed',
     (sample) =>
       [rpc({ process: `${Math.floor(sample.at / 40)}` }), rollout({ nodes: { rpc: 'in doubt' } })].map((change) =>

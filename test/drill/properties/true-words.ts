@@ -97,6 +97,17 @@ export const trueWords: Property = {
     }),
   ),
 
+  // Only the rollout that was waiting for a node can have swapped it.
+  'swapped-without-a-check': forEachNode(0, ({ sample, history }, name) => {
+    const { rollout } = sample.said ?? {};
+    if (!rollout?.upToDate?.includes(name) || history.fork?.release !== rollout.version) return false;
+    const hadOldRelease = history.samples.some(({ said, nodes }) => {
+      const isPending = said?.rollout?.id === rollout.id && said.rollout.nodes[name] === 'pending';
+      return isPending && nodes[name]?.release?.startsWith('v1.');
+    });
+    return hadOldRelease && 'was swapped for the fork, and is skipped as up to date';
+  }),
+
   // A watch may take its time to tell a regression from a passing problem, as long as it shows that problem.
   'never-blamed': whileHeard(forEachNode(PAGE_SECONDS, badlyOffAs('in doubt'))),
 

@@ -103,12 +103,15 @@ export function goalToSend(rollout: StagedRollout, row: StagedRow, now: number):
   return isDue && (row.online || goal === 'unstaged') ? goal : null;
 }
 
+export type Arming = Partial<Pick<StagedRow, 'stageState' | 'stageGoal' | 'stageErrorPermanent'>>;
+
 /**
  * Whether a node at the target version may have got there by its armed swap, since its heartbeat can report the new
- * version before the result arrives. Its attempt then starts and collects that result.
+ * version before the result arrives. Its attempt then starts and collects that result. An agent is armed before it
+ * answers, and after a power loss it may swap before it does.
  */
-export function maySwapByItself(stageState: StageState | null): boolean {
-  return stageState === 'armed' || stageState === 'activated';
+export function maySwapByItself({ stageState, stageGoal, stageErrorPermanent }: Arming): boolean {
+  return stageState === 'armed' || stageState === 'activated' || (stageGoal === 'armed' && !stageErrorPermanent);
 }
 
 /** Whether the node's first staging response is still pending. */

@@ -40,19 +40,23 @@ const CHAINS = {
 };
 
 it.each([
-  ['armed', 'go'],
-  ['activated', 'go'],
-  ['staged', 'nothing_to_do'],
-  [null, 'nothing_to_do'],
+  [{ stage_state: 'armed' }, 'go'],
+  [{ stage_state: 'activated' }, 'go'],
+  [{ stage_state: 'staged', stage_goal: 'armed' }, 'go'],
+  [{ stage_state: 'staging', stage_goal: 'armed' }, 'go'],
+  [{ stage_state: 'not_ready', stage_goal: 'armed' }, 'go'],
+  [{ stage_state: 'not_ready', stage_goal: 'armed', stage_error_permanent: true }, 'nothing_to_do'],
+  [{ stage_state: 'staged', stage_goal: 'staged' }, 'nothing_to_do'],
+  [{}, 'nothing_to_do'],
 ] as const)(
-  'a node at the target whose stage is %s: it starts if it may have swapped on its own, so that its result is confirmed',
+  'a node at the target whose stage is %j: it starts if it may have swapped on its own, so that its result is confirmed',
   async (stage, kind) => {
     const { db } = database;
     const nodeId = await insertNode(db, { last_heartbeat_at: new Date() });
     const target = checksumOf('b');
     await db.updateTable('node_components').set({ running_checksum: target }).where('node_id', '=', nodeId).execute();
     const rolloutId = await insertRollout(db, { status: 'running', targets_resolved_at: new Date() });
-    await insertRolloutNode(db, rolloutId, nodeId, { stage_state: stage });
+    await insertRolloutNode(db, rolloutId, nodeId, stage);
     const sources = { chains: CHAINS, renderConfigs: async () => new Map() };
     expect(await preCheckNode(db, sources, { rolloutId, nodeId, attempt: 1 })).toMatchObject({ kind });
   },

@@ -1,4 +1,4 @@
-import { maySwapByItself, type StageState } from '@hoodcloud/domain/fork/staging';
+import { type Arming, maySwapByItself } from '@hoodcloud/domain/fork/staging';
 import type { Eligibility } from '@hoodcloud/domain/node/eligibility';
 import { messageOf, type Reason, reason } from '@hoodcloud/domain/reasons/reasons';
 import { evaluateAttemptStart } from '@hoodcloud/domain/rollout/decide/attempt-start';
@@ -22,6 +22,7 @@ import {
   type RolloutRow,
   shareRollout,
 } from '../store/rollout-row.ts';
+import { armingOf } from '../store/staging-state.ts';
 import { noteTakeovers } from '../store/takeovers.ts';
 import { evaluateTargets, type TargetSources } from '../targets/evaluate-targets.ts';
 import { selectHostComponents } from '../targets/select-host-components.ts';
@@ -167,7 +168,7 @@ async function whyNot(
   try {
     const nodeIds = rows.map(({ node_id }) => node_id);
     const evaluated = await evaluateTargets(tx, sources, rollout, nodeIds, await databaseNow(tx));
-    for (const row of rows) obstacles.set(row.node_id, skipReasonOf(evaluated.get(row.node_id), row.stage_state));
+    for (const row of rows) obstacles.set(row.node_id, skipReasonOf(evaluated.get(row.node_id), armingOf(row)));
   } catch (error) {
     // A node whose configs cannot be rendered counts as failed, not skipped. Of several, it is not known which.
     if (!(error instanceof DomainError) || rows.length > 1) throw error;
@@ -187,11 +188,11 @@ function startReason(row: RolloutNodeRow, controls: Awaited<ReturnType<typeof lo
 }
 
 /** Why the node's eligibility keeps it from starting; null when it does not. */
-export function skipReasonOf(eligibility: Eligibility | undefined, stageState: StageState | null): Reason | null {
+export function skipReasonOf(eligibility: Eligibility | undefined, arming: Arming): Reason | null {
   if (eligibility?.kind !== 'skipped') return null;
   // A node that has just swapped runs a binary that may have no version on record yet.
   const followsFromSwap = ['already_at_target', 'source_version_mismatch'].includes(eligibility.reason.code);
-  return followsFromSwap && maySwapByItself(stageState) ? null : eligibility.reason;
+  return followsFromSwap && maySwapByItself(arming) ? null : eligibility.reason;
 }
 
 async function begin(tx: Db, rollout: RolloutRow, starts: readonly Start[]): Promise<void> {

@@ -44,7 +44,7 @@ export async function startStaged(tx: Db, sources: TargetSources, evaluation: Ev
   try {
     const eligibility = await evaluateTargets(tx, sources, rollout, chosen, now);
     const rows = snapshot.nodes.filter(({ nodeId, stageState = null }) => {
-      return eligibility.has(nodeId) && skipReasonOf(eligibility.get(nodeId), stageState) === null;
+      return eligibility.has(nodeId) && skipReasonOf(eligibility.get(nodeId), { stageState }) === null;
     });
     const nodeIds = rows.map(({ nodeId }) => nodeId);
     if (rows[0] && (await command(tx, sources, rollout, nodeIds, rows[0].batchIndex))) return new Set(nodeIds);

@@ -8,6 +8,7 @@ import { completeActivity } from '../../temporal/temporal-outbox.ts';
 import type { AttemptRef } from '../../workflows/activity-types.ts';
 import { transitionRolloutNode } from '../store/rollout-node-transition.ts';
 import { lockRolloutNode, type RolloutNodeRow } from '../store/rollout-row.ts';
+import { armingOf } from '../store/staging-state.ts';
 import { lockFollowerAttempts } from './host-attempt.ts';
 import { failOfflineRollback } from './offline-rollback.ts';
 
@@ -48,7 +49,7 @@ async function endRow(
   row: RolloutNodeRow,
   { wait, cause, actor }: { readonly wait: AwaitedRow; readonly cause: Reason; readonly actor: string },
 ): Promise<Reason> {
-  const isUntouched = wait.undelivered && !maySwapByItself(row.stage_state);
+  const isUntouched = wait.undelivered && !maySwapByItself(armingOf(row));
   if (isUntouched && row.attempt_direction === 'rollback') return failOfflineRollback(tx, ref);
   const why = isUntouched ? reason('attempt_not_started') : reason('outcome_unknown', { cause: messageOf(cause) });
   await transitionRolloutNode(tx, { ...ref, from: row.status, to: 'skipped', reason: why, actor });

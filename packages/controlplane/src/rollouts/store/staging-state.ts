@@ -1,8 +1,13 @@
 import { type CommandResult, Operation } from '@hoodcloud/contracts/wire/agent-v1';
-import type { StageGoal, StageState } from '@hoodcloud/domain/fork/staging';
+import type { Arming, StageGoal, StageState } from '@hoodcloud/domain/fork/staging';
 import { sql } from 'kysely';
 import type { Db } from '../../db/database.ts';
 import { wakeRollout } from '../../temporal/temporal-outbox.ts';
+import type { RolloutNodeRow } from './rollout-row.ts';
+
+export function armingOf(row: RolloutNodeRow): Arming {
+  return { stageState: row.stage_state, stageGoal: row.stage_goal, stageErrorPermanent: row.stage_error_permanent };
+}
 
 /**
  * Handles an unsolicited result: an armed agent swapped on its own, or its node halted for another plan. Wakes the
