@@ -150,6 +150,7 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
     log,
     rotation,
     firstContact: services.firstContact,
+    firstCommands: services.firstCommands,
     watchDuring: services.during,
     faultPoint: faultPointFromEnvironment(process.env),
     now: Date.now,

@@ -12,6 +12,10 @@ import { rulesFile } from './state-file.ts';
 
 /** How long after the agent's start a validator's start waits for the control plane. */
 const FIRST_CONTACT_MS = 30_000;
+/** How long after the agent's start a swap waits for it. A halted node must not wait long for one that is away. */
+const FIRST_COMMANDS_MS = 10_000;
+/** The commands that have waited for an agent follow the control plane's first answer within this time. */
+const DELIVERY_MS = 3_000;
 const POLL_MS = 2_000;
 const DECIDED_POLL_MS = 100;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
@@ -41,6 +45,7 @@ export class ServiceWatch {
   readonly #inOrder = oneAtATime();
   /** By component. */
   readonly #watched = new Map<string, Watched>();
+  #heardAtMs: number | undefined;
   #firstBans: readonly StartBan[] | null = null;
   /** Until then, a control plane that has just returned may not have heard from a standby. */
   #allHeardAtMs: number | undefined;
@@ -64,16 +69,26 @@ export class ServiceWatch {
       const earlier = this.#firstBans?.filter((one) => !kept.some(({ binaryName }) => binaryName === one.binaryName));
       if (!this.#hasHeardAll()) this.#firstBans = [...kept, ...(earlier ?? [])];
       this.#allHeardAtMs ??= performance.now() + reconnectingMs;
+      this.#heardAtMs ??= performance.now();
       this.#heard.abort();
     }).catch((err: unknown) => this.#log.error({ err }, 'the start rules could not be stored'));
   }
 
-  readonly firstContact = async (): Promise<boolean> => {
+  readonly firstContact = (): Promise<boolean> => this.#hearsWithin(FIRST_CONTACT_MS);
+
+  /** Waits only just after the agent's start or its first contact, until the commands that were queued for it are here. */
+  readonly firstCommands = async (): Promise<void> => {
+    await this.#hearsWithin(FIRST_COMMANDS_MS);
+    const leftMs = (this.#heardAtMs ?? Number.NEGATIVE_INFINITY) + DELIVERY_MS - performance.now();
+    if (leftMs > 0) await pause(leftMs, undefined);
+  };
+
+  async #hearsWithin(msAfterStart: number): Promise<boolean> {
     const { signal } = this.#heard;
-    const leftMs = this.#startedAtMs + FIRST_CONTACT_MS - performance.now();
+    const leftMs = this.#startedAtMs + msAfterStart - performance.now();
     if (!signal.aborted && leftMs > 0) await pause(leftMs, signal);
     return signal.aborted;
-  };
+  }
 
   /** A validator that has started at boot may be a second signer until the control plane has answered. */
   readonly isAnswerUrgent = (): boolean =>

@@ -61,6 +61,8 @@ export class UpgradeHandler {
   readonly #changes = new Map<string, Promise<unknown>>();
   /** By component: aborts when the swap of its armed upgrade is due, for the work that is queued before it. */
   readonly #swapsDue = new Map<string, AbortController>();
+  /** The commands that disarm an attempt, from their arrival until they have run. */
+  readonly #disarms = new Set<UpgradePayload>();
   readonly #preflights: Preflights;
   readonly #swaps: PreparedSwaps;
   readonly #configPaths = new Map<string, ReadonlySet<string>>();
@@ -133,8 +135,10 @@ export class UpgradeHandler {
     const result = await this.inTurn(component, async () => {
       this.#swapsDue.delete(component.binaryName);
       await this.#bringBack(component);
+      await this.#environment.firstCommands?.();
       const command = await this.#commandIfArmed(order);
-      if (command === null) return null;
+      // A cancel counts even if it is queued behind the swap.
+      if (command === null || [...this.#disarms].some(({ attemptId }) => attemptId === order.attemptId)) return null;
       this.#remember(component.binaryName, command.request);
       const prepared = await this.#swaps.take(component, order.stagedAtMs);
       const done = await this.#operations.perform({ ...command, prepared });
@@ -318,10 +322,11 @@ export class UpgradeHandler {
     const component = this.#componentFor(request);
     const order = { commandId, deadlineAtMs, request, payload, component };
     const isStage = upgrade.operation === Operation.STAGE;
+    if (!isStage || upgrade.activation === undefined) this.#disarms.add(upgrade);
     return this.inTurn(component, async () => {
       if (!upgrade.prefetch) await this.#swaps.discard(component);
       return isStage ? staging.stage(order, upgrade.prefetch, this.#swapDue(component).signal) : staging.unstage(order);
-    });
+    }).finally(() => this.#disarms.delete(upgrade));
   }
 
   #componentFor({ binaryName, artifactKind, hooks }: UpgradeRequest): Component {

@@ -38,6 +38,8 @@ export interface RunEnvironment extends ServiceEnvironment {
   readonly faultPoint: FaultPoint;
   /** Absent where the agent upgrades itself, which stops no node. */
   readonly rotation?: Rotation | undefined;
+  /** Resolves when the commands that were queued during the agent's absence have had time to arrive. */
+  readonly firstCommands?: () => Promise<void>;
 }
 
 interface RunOptions {

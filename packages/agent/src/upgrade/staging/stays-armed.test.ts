@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ArtifactKind, type CommandResult, CommandType, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -148,3 +149,24 @@ longTest('an agent that was killed while the release had made room finds it agai
   await host.startAgent();
   await expectSwapTo(fork);
 });
+
+test.each([
+  ['a cancel', Operation.UNSTAGE],
+  ['a pause', Operation.STAGE],
+])(
+  '%s that has waited for the agent goes before the swap of a node that has halted meanwhile',
+  async (_, operation) => {
+    const old = await readFile(join(host.folder, 'bin', 'node'));
+    await host.stopAgent();
+    await writeWithFolders(join(host.folder, 'halt'), '', 0o644);
+    await vi.waitFor(() => host.file('data', 'upgrade-info.json'), PATIENT);
+    const heard = host.gateway.all('hello').length;
+    const starting = host.startAgent();
+    await vi.waitUntil(() => host.gateway.all('hello').length > heard, PATIENT);
+    // Long enough for the agent to see the halt first.
+    await sleep(1_000);
+    expect(await send(operation, fork)).toMatchObject(COMPLETED);
+    await starting;
+    expect(checksumOf(await readFile(join(host.folder, 'bin', 'node')))).toBe(checksumOf(old));
+  },
+);
