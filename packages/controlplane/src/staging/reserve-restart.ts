@@ -67,7 +67,7 @@ const WAITS: Readonly<Record<DueRestart['goal'], string>> = {
 
 /** For an offline node of a fork that was called off. */
 export async function noteHeightKept(tx: Db, { id, stage_state, stage_error }: StagedNode): Promise<void> {
-  const why = 'its halt height is still set, and is cleared when its agent is back';
+  const why = 'its halt height is still set, so it halts there unless its agent is back first';
   if (stage_error !== why && stage_state !== 'not_ready') await noteStageWait(tx, id, why, false);
 }
 
