@@ -94,6 +94,15 @@ const PLANTED = [
     span('called-off'),
   ],
   [
+    'swapped-after-the-cancel',
+    (sample) => {
+      rollout({ version: 'v2.0.0', status: 'canceled' })(sample);
+      rpc(sample.at < 40 ? { agentProcess: null } : { release: 'v2.0.0' })(sample);
+    },
+    FORK,
+    span('blind'),
+  ],
+  [
     'went-back-at-the-fork',
     (sample) => rpc({ release: sample.at < 40 ? 'v2.0.0' : 'v1.0.1' })(sample),
     FORK,

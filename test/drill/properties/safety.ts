@@ -91,6 +91,16 @@ export const forksAreCrossed: Property = {
     const isPast = (height ?? 0) > fork.height + 1;
     return isPast && !now.was('called-off') && `was to halt at ${fork.height}, and is at ${height} on ${release}`;
   }),
+  // An agent that starts after the cancel can ask the control plane before it acts.
+  'swapped-after-the-cancel': forEachNode(0, (now, name, { release }) => {
+    const { fork, samples } = now.history;
+    if (release !== fork?.release || !now.past(name).release?.startsWith('v1.') || now.was('blind')) return false;
+    const wasAway = samples.some(({ at, said, nodes }) => {
+      const isCanceled = said?.rollout?.version === release && said.rollout.status === 'canceled';
+      return isCanceled && at < now.sample.at && nodes[name]?.agentProcess === null && nodes[name].process !== null;
+    });
+    return wasAway && `got the canceled ${release} when its agent returned`;
+  }),
   'went-back-at-the-fork': forEachNode(0, (now, name, { release }) => {
     const before = now.past(name).release;
     const isBack = now.hasForked && before?.startsWith('v2.') && release?.startsWith('v1.');
