@@ -336,12 +336,13 @@ it.each(['maintenance', 'syncing'])(
 );
 
 it.each([
-  ['its skipped upgrade is unanswered', 'UPGRADE', null, true],
-  ['its skipped upgrade ended after that report', 'UPGRADE', 30, true],
-  ['its skipped upgrade had ended before', 'UPGRADE', 90, false],
-  ['its restart for a halt height is unanswered', 'STAGE', null, true],
-  ['its staging is unanswered', 'STAGE', null, false],
-])('a silent host was last seen stopped, and the command of %s', async (_, operation, endedAgo, mayRun) => {
+  ['its skipped upgrade is unanswered', { operation: 'UPGRADE' }, true],
+  ['its skipped upgrade ended after that report', { operation: 'UPGRADE', endedAgo: 30 }, true],
+  ['its skipped upgrade had ended before', { operation: 'UPGRADE', endedAgo: 90 }, false],
+  ['its restart for a halt height is unanswered', { operation: 'STAGE', baseline: '{}' }, true],
+  ['its staging is unanswered', { operation: 'STAGE' }, false],
+])('a silent host was last seen stopped, and the command of %s', async (_, command, mayRun) => {
+  const { operation, endedAgo = null, baseline = null } = command;
   const { old, open } = await failedOver();
   const { db } = fixture;
   const rollout_id = await insertRollout(db, { status: 'canceled', ended_at: new Date() });
@@ -353,7 +354,7 @@ it.each([
            ${endedAgo ? 'completed' : 'acknowledged'}, ${endedAgo && 'completed'}, now() - make_interval(secs => ${endedAgo})
       from rollout_nodes where rollout_id = ${rollout_id}`.execute(db);
   await sql`insert into halt_restarts (rollout_node_id, goal, status, baseline)
-            select id, 'armed', 'ended', ${mayRun ? '{}' : null}::jsonb from rollout_nodes
+            select id, 'armed', 'ended', ${baseline}::jsonb from rollout_nodes
              where rollout_id = ${rollout_id} and ${operation === 'STAGE'}`.execute(db);
   await silence(old);
   expect((await open()).some(({ summary }) => summary.includes('was not seen to stop'))).toBe(mayRun);
