@@ -13,6 +13,11 @@ import { HAS_NO_PEERS } from '../nodes/node-readings.ts';
 /** Node IDs are random, so the first ones are a fair sample of a large fleet. */
 export const SAMPLE = 101;
 
+/** Of the node `n`. A halted process may go on answering, and a notice stays after its fork. */
+const HAS_HALTED = sql`exists (
+  select from node_components part
+   where part.node_id = n.id and part.halt_height is not null and part.halt_height - n.height between 0 and 1)`;
+
 interface CheckedChain {
   readonly rolloutId: string;
   readonly chainProfileId: string;
@@ -41,7 +46,7 @@ export async function loadWitnesses(
   if (chains.length === 0) return witnesses;
   const recovering = isRecovering(await silenceCountsFrom(db, now), now.getTime());
   const isPresent = sql`(${onlineAt(now)} or ${recovering} and n.state not in ('down', 'failed', 'terminated'))`;
-  const isAlone = sql`(n.application_health in ('critical', 'unknown') or ${HAS_NO_PEERS})`;
+  const isAlone = sql`(n.application_health in ('critical', 'unknown') or ${HAS_NO_PEERS} or ${HAS_HALTED})`;
   // A node lists a dead sentry as its peer for a minute or more. Only stuck nodes ask, which spares a scan of the fleet.
   const hasLostSentries = sql`n.height_grew_at < ${now}::timestamptz - interval '20 seconds' and (
     select bool_and(not ${isPresent} or ${isAlone} is true) from nodes n

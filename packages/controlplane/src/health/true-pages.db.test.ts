@@ -356,6 +356,22 @@ it.each([
   },
 );
 
+it.each([
+  ['have halted there', 6n, 60],
+  ['halted long ago', 2n, 5],
+])('one node goes on, a validator stands still, and its sentries %s', async (_, haltHeight, believed) => {
+  const [signer, rpc, ...sentries] = await Promise.all([1, 2, 3, 4].map(() => aNode()));
+  for (const sentry of sentries) {
+    await sentry.set({ node_type: 'sentry' });
+    await sentry.report({ haltNotice: { height: haltHeight } });
+  }
+  for (const node of [signer, ...sentries]) await node.set({ height_grew_at: new Date(Date.now() - 100_000) });
+  await setChain({ block_interval_ms: 2000 });
+  await rpc.report(at(60));
+  const stored = fixture.db.selectFrom('chain_heights').select('best_height').where('chain_profile_id', '=', chain);
+  expect(await stored.execute()).toEqual([{ best_height: believed }]);
+});
+
 it('the page of a silent validator stays open if it returns with signatures from far behind', async () => {
   const [node] = [await aNode(validator('AA')), await aNode(at(100)), await aNode(at(100))];
   await setChain({ block_interval_ms: 2_000 });

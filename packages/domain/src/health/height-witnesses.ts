@@ -12,7 +12,7 @@ export interface Sighting {
 export interface HeightWitness extends Sighting {
   readonly isSyncing: boolean;
   readonly inMaintenance: boolean;
-  /** It does not run, does not answer, or has no peers or sentries, so it would show no new block in any case. */
+  /** It does not run or answer, has halted for a fork, or has no peers or sentries, so it would show no new block in any case. */
   readonly isCutOff?: boolean;
   /** What its agent read from the reference endpoint; null without one. */
   readonly reference: Sighting | null;
