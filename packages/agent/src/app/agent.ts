@@ -233,6 +233,7 @@ export async function serveNode(node: PreparedNode, host: HostParts, log: Logger
         });
       },
       onCommand: (command) => (observeOnly ? router.onResult(refuseCommand(command)) : router.onCommand(command)),
+      onCommandsSent: () => services.onCommandsSent(),
       onPreflight: async (preflight) =>
         observeOnly ? refusePreflight(preflight) : selfUpgrade.preflight(preflight, handler),
       onGovernanceQuery: (query) => readGovernance(query, components),

@@ -67,6 +67,7 @@ it("uses the gateway's reconnect window after a lost session, and its own backof
         gateway.say({ case: 'goAway', value: goAway });
       },
       onCommand: () => undefined,
+      onCommandsSent: () => undefined,
       onPreflight: async () => null,
       onResultAck: () => undefined,
       onLost: () => undefined,

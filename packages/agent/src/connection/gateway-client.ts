@@ -38,6 +38,8 @@ export interface GatewayListener {
   readonly hello: () => Promise<MessageInitShape<typeof HelloSchema>>;
   readonly onWelcome: (welcome: Welcome) => void;
   readonly onCommand: (command: Command) => void;
+  /** The commands that were waiting for the agent have all arrived. */
+  readonly onCommandsSent: () => void;
   /** Answers a plan's question; null if the plan has stopped waiting. Never rejects. */
   readonly onPreflight: (preflight: Preflight) => Promise<PreflightResult | null>;
   /** Never rejects. */
@@ -160,6 +162,9 @@ export class GatewayClient {
         break;
       case 'command':
         listener.onCommand(message.value);
+        break;
+      case 'commandsSent':
+        listener.onCommandsSent();
         break;
       case 'preflight':
         void listener

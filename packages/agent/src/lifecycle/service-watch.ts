@@ -12,10 +12,8 @@ import { rulesFile } from './state-file.ts';
 
 /** How long after the agent's start a validator's start waits for the control plane. */
 const FIRST_CONTACT_MS = 30_000;
-/** How long after the agent's start a swap waits for it. A halted node must not wait long for one that is away. */
+/** How long a swap waits for its first answer, and then for its commands. A halted node must not wait long. */
 const FIRST_COMMANDS_MS = 10_000;
-/** The commands that have waited for an agent follow the control plane's first answer within this time. */
-const DELIVERY_MS = 3_000;
 const POLL_MS = 2_000;
 const DECIDED_POLL_MS = 100;
 /** A node that runs as intended is looked at less often, because every attempt looks again before its stop. */
@@ -41,6 +39,7 @@ export class ServiceWatch {
   readonly #stateDir: string;
   readonly #log: Logger;
   readonly #heard = new AbortController();
+  readonly #hasCommands = new AbortController();
   readonly #startedAtMs = performance.now();
   readonly #inOrder = oneAtATime();
   /** By component. */
@@ -79,9 +78,14 @@ export class ServiceWatch {
   /** Waits only just after the agent's start or its first contact, until the commands that were queued for it are here. */
   readonly firstCommands = async (): Promise<void> => {
     await this.#hearsWithin(FIRST_COMMANDS_MS);
-    const leftMs = (this.#heardAtMs ?? Number.NEGATIVE_INFINITY) + DELIVERY_MS - performance.now();
-    if (leftMs > 0) await pause(leftMs, undefined);
+    const leftMs = (this.#heardAtMs ?? Number.NEGATIVE_INFINITY) + FIRST_COMMANDS_MS - performance.now();
+    if (leftMs > 0) await pause(leftMs, this.#hasCommands.signal);
   };
+
+  /** A control plane before 0.4.0 never says so. */
+  onCommandsSent(): void {
+    this.#hasCommands.abort();
+  }
 
   async #hearsWithin(msAfterStart: number): Promise<boolean> {
     const { signal } = this.#heard;

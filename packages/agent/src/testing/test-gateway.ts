@@ -32,6 +32,8 @@ export class TestGateway {
   readonly #commands: MessageInitShape<typeof CommandSchema>[] = [];
   tokens = new Set(['good-token']);
   port = 0;
+  /** How long after a welcome the queued commands follow, as on a busy server. */
+  deliveryDelayMs = 0;
 
   /** @param address loopback, or a lab's control address for agents on its hosts */
   async listen(port = 0, address = '127.0.0.1'): Promise<void> {
@@ -52,7 +54,8 @@ export class TestGateway {
           case: 'welcome',
           value: { sessionId: `s${this.sessions.length}`, heartbeatIntervalMs: 1_000, reconnectWindowMs: 100 },
         });
-        for (const value of this.#commands) if (!this.#hasResult(value.commandId)) this.say({ case: 'command', value });
+        if (this.deliveryDelayMs === 0) this.#sendQueued();
+        else setTimeout(() => this.#sendQueued(), this.deliveryDelayMs);
       });
     };
     this.server.addService(agentGatewayService, { join, connect });
@@ -71,6 +74,11 @@ export class TestGateway {
 
   say(message: GatewayMessage): void {
     this.sessions.at(-1)?.write(create(ConnectResponseSchema, { message }));
+  }
+
+  #sendQueued(): void {
+    for (const value of this.#commands) if (!this.#hasResult(value.commandId)) this.say({ case: 'command', value });
+    this.say({ case: 'commandsSent', value: {} });
   }
 
   #hasResult(commandId: string | undefined): boolean {

@@ -1,6 +1,7 @@
 import { create } from '@bufbuild/protobuf';
 import {
   type CommandResult,
+  CommandsSentSchema,
   type ComponentReport,
   type ConnectRequest,
   type Hello,
@@ -11,6 +12,7 @@ import type { GatewayParts } from './gateway-parts.ts';
 import { commandResults, connectedAgents } from './messages/gateway-metrics.ts';
 import { ChecksumWatch } from './messages/heartbeat-buffer.ts';
 import { checkCommandId, checkComponents, checkPreflightId, checkQueryId } from './messages/message-checks.ts';
+import { knowsRules } from './messages/start-rules.ts';
 import { AgentStream, type GrpcStream, QUARANTINED, SUPERSEDED, sendGoAway } from './sessions/agent-stream.ts';
 import { type AuthenticatedNode, revokedMessage } from './sessions/authenticate-agent.ts';
 import { BadMessageError, NotAuthenticatedError } from './sessions/gateway-error.ts';
@@ -124,6 +126,7 @@ export class ConnectSession {
   async #welcome(hello: Hello): Promise<void> {
     await this.#sayWhatIsWanted(hello.components);
     await this.#parts.delivery.deliverAll(this.#node.nodeId);
+    if (knowsRules(this.#stream)) this.#stream.send({ case: 'commandsSent', value: create(CommandsSentSchema) });
     await this.#nameVersions(hello.components);
   }
 

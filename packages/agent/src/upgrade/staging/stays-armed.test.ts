@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ArtifactKind, type CommandResult, CommandType, Operation, Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -160,13 +159,10 @@ test.each([
     await host.stopAgent();
     await writeWithFolders(join(host.folder, 'halt'), '', 0o644);
     await vi.waitFor(() => host.file('data', 'upgrade-info.json'), PATIENT);
-    const heard = host.gateway.all('hello').length;
-    const starting = host.startAgent();
-    await vi.waitUntil(() => host.gateway.all('hello').length > heard, PATIENT);
-    // Long enough for the agent to see the halt first.
-    await sleep(1_000);
-    expect(await send(operation, fork)).toMatchObject(COMPLETED);
-    await starting;
+    host.gateway.deliveryDelayMs = 5_000;
+    const answer = send(operation, fork);
+    await host.startAgent();
+    expect(await answer).toMatchObject(COMPLETED);
     expect(checksumOf(await readFile(join(host.folder, 'bin', 'node')))).toBe(checksumOf(old));
   },
 );

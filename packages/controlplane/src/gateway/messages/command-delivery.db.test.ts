@@ -42,6 +42,17 @@ it('delivers a command created before the agent connected', async () => {
   expect((await agent.command()).commandId).toBe(commandId);
 });
 
+it.each([
+  [['start_rules'], ['welcome', 'command', 'commandsSent', 'command']],
+  [[], ['welcome', 'command', 'command']],
+])('marks the end of the waiting commands only for an agent that knows the mark (%#)', async (capabilities, cases) => {
+  const { nodeId, credential } = await fixture.joinedNode();
+  await fixture.command(nodeId);
+  const agent = await fixture.agent(gateway.address, credential, { capabilities });
+  await heardTimes(agent, 2);
+  expect(agent.heard.map(({ message }) => message.case).slice(0, cases.length)).toEqual(cases);
+});
+
 it('does not deliver the commands of other nodes or expired commands', async () => {
   const one = await fixture.joinedNode();
   const two = await fixture.joinedNode();

@@ -77,6 +77,6 @@ export class StartRulesRelay {
   }
 }
 
-function knowsRules({ capabilities }: AgentStream): boolean {
+export function knowsRules({ capabilities }: AgentStream): boolean {
   return capabilities.includes('start_rules');
 }

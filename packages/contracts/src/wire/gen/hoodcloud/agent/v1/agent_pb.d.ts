@@ -640,6 +640,14 @@ export declare type ConnectResponse = Message<"hoodcloud.agent.v1.ConnectRespons
      */
     value: StartRules;
     case: "startRules";
+  } | {
+    /**
+     * Sent only to agents with the capability `start_rules`, once per stream.
+     *
+     * @generated from field: hoodcloud.agent.v1.CommandsSent commands_sent = 41;
+     */
+    value: CommandsSent;
+    case: "commandsSent";
   } | { case: undefined; value?: undefined };
 };
 
@@ -648,6 +656,20 @@ export declare type ConnectResponse = Message<"hoodcloud.agent.v1.ConnectRespons
  * Use `create(ConnectResponseSchema)` to create a new message.
  */
 export declare const ConnectResponseSchema: GenMessage<ConnectResponse>;
+
+/**
+ * Every command that was waiting for the agent has been sent on this stream.
+ *
+ * @generated from message hoodcloud.agent.v1.CommandsSent
+ */
+export declare type CommandsSent = Message<"hoodcloud.agent.v1.CommandsSent"> & {
+};
+
+/**
+ * Describes the message hoodcloud.agent.v1.CommandsSent.
+ * Use `create(CommandsSentSchema)` to create a new message.
+ */
+export declare const CommandsSentSchema: GenMessage<CommandsSent>;
 
 /**
  * First message of every stream.
