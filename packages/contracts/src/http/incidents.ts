@@ -26,6 +26,7 @@ export const INCIDENT_CATEGORIES = [
   'chain_halted',
   'host_offline',
   'node_unhealthy',
+  'cancel_incomplete',
 ] as const;
 /** The default location of the runbooks, in the source tree. */
 export const DEFAULT_RUNBOOKS = 'docs/runbooks';

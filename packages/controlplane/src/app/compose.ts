@@ -49,6 +49,7 @@ import { rolloutMetrics } from '../rollouts/monitoring/rollout-metrics.ts';
 import { stopWatchdog } from '../rollouts/monitoring/stop-watchdog.ts';
 import { rolloutActivities } from '../rollouts/progress/rollout-activities.ts';
 import type { TargetSources } from '../rollouts/targets/evaluate-targets.ts';
+import { incompleteCancels } from '../staging/incomplete-cancels.ts';
 import { stagingLoop } from '../staging/staging-loop.ts';
 import { uploadRoutes } from '../stored-files/upload-routes.ts';
 import { queueMetrics } from '../telemetry/queue-metrics.ts';
@@ -106,7 +107,7 @@ export function composeFeatures(parts: Parts): Feature[] {
     notificationsFeature(parts),
     temporalFeature(parts),
     { name: 'auth', routes: (api) => accessRoutes(api, db) },
-    { name: 'staging', reconcilers: [stagingLoop(db, parts.targets, parts.log)] },
+    { name: 'staging', reconcilers: [stagingLoop(db, parts.targets, parts.log), incompleteCancels(db)] },
     upcomingFeature(parts, sources.files),
     { name: 'governance', reconcilers: [governanceLoop(parts, chains, guardedFetch(config.sources.privateOrigins))] },
     internetSourcesFeature(parts, parts, config.sources),

@@ -426,6 +426,7 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   validator_jailed: 'describes an incident',
   duplicate_key: 'describes an incident',
   node_disagrees: 'describes an incident',
+  cancel_incomplete: 'describes an incident',
   version_drift: 'describes an incident',
   config_invalid: 'describes an incident',
   upgrade_not_ready: 'describes an incident',

@@ -103,6 +103,16 @@ describe('before the height', () => {
   });
 
   it.each<[string, Changes]>([
+    ['may still be armed', { rolloutStatus: 'canceled', stageGoal: 'unstaged' }],
+    ['may still be armed', { rolloutStatus: 'paused', stageGoal: 'staged' }],
+    ['is not armed', { stageChangedAt: NOW - ARMED_FOR_MS }],
+    ['is not armed', { stageState: 'staged' }],
+  ])('a node with an offline agent %s (%#)', (text, changes) => {
+    const { condition } = judge('before', { ...changes, online: false });
+    expect(condition.reason?.params.what).toBe(`has an offline agent and ${text}`);
+  });
+
+  it.each<[string, Changes]>([
     ['is downloading and verifying the release', { stageState: 'staging' }],
     ['has the release but is not armed', { stageState: 'staged' }],
     ['does not have the release yet', { stageState: 'unstaged' }],

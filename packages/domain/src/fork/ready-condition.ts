@@ -74,7 +74,7 @@ export function forkReady(node: JudgedForkNode, situation: ForkSituation): ForkR
   const isSet = hasBegun || willBeSwapped(node, situation);
   const halts = !isSet && !node.armedWith && !position.swappedBefore;
   const isBroken = (halts && node.wasArmed) || (!isSet && node.stageErrorPermanent);
-  const what = (isSet ? (problemText(node) ?? text) : unarmedText(node, text)).replace(/\.$/, '');
+  const what = (isSet ? (problemText(node) ?? text) : unarmedText(node, text, situation.now)).replace(/\.$/, '');
   const why = reason('fork_not_ready', { node: node.name, cause: problem ?? state, what });
   const isBeingFixed = position.swappedBefore && (problem === null || problem === 'not_swapped');
   return {
@@ -146,9 +146,10 @@ function mayPass(
   return isBrief || isRestarting || isReconnecting;
 }
 
-function unarmedText({ problem, armedWith, stageError, stageGoal, wasArmed }: JudgedForkNode, text: string): string {
-  const unarmed =
-    problem === 'offline' || problem === 'not_running' || problem === 'unreadable' ? ' and is not armed' : '';
+function unarmedText(node: JudgedForkNode, text: string, now: number): string {
+  const { problem, armedWith, stageError, stageGoal, stageState, wasArmed } = node;
+  const arming = stageState === 'armed' && !hasExpired(node, now) ? ' and may still be armed' : ' and is not armed';
+  const unarmed = problem === 'offline' || problem === 'not_running' || problem === 'unreadable' ? arming : '';
   const stays = problem === 'other_release' ? ` (${armedWith})` : ` and stays armed with ${armedWith}`;
   const isKeptUnarmed = problem === null && wasArmed && stageGoal !== 'armed';
   const why = stageError ?? (isKeptUnarmed ? 'a freeze, a window or a trust rule applies' : null);

@@ -155,5 +155,6 @@ export const HEALTH_REASONS = {
   crash_looping: { severity: 'warning', sentence: 'A component of {node} keeps crashing and restarting.' },
   config_invalid: { severity: 'warning', sentence: 'Chain files could not be loaded: {error}' },
   node_disagrees: { severity: 'warning', sentence: '{node} reports {claim}, which the other nodes do not confirm.' },
+  cancel_incomplete: { severity: 'critical', sentence: 'The rollout of {version} was canceled, but {what}.' },
   version_drift: { severity: 'warning', sentence: '{binary} on {node} {what}.' },
 } as const satisfies Readonly<Record<string, ReasonDefinition>>;

@@ -249,7 +249,7 @@ export interface IdempotencyKeysTable {
 
 export interface IncidentsTable {
   id: Generated<string>;
-  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade' | 'node_disagrees' | 'fork_missed' | 'validator_not_signing' | 'validator_jailed' | 'duplicate_key' | 'crash_loop' | 'upgrade_regressed' | 'chain_halted' | 'host_offline' | 'node_unhealthy';
+  category: 'upgrade_failed' | 'upgrade_rollback_failed' | 'upgrade_stalled' | 'identity_cloned' | 'height_passed' | 'stop_timed_out' | 'duplicate_instance' | 'version_drift' | 'config_invalid' | 'upgrade_not_ready' | 'source_failing' | 'automatic_upgrade' | 'node_disagrees' | 'fork_missed' | 'validator_not_signing' | 'validator_jailed' | 'duplicate_key' | 'crash_loop' | 'upgrade_regressed' | 'chain_halted' | 'host_offline' | 'node_unhealthy' | 'cancel_incomplete';
   severity: 'info' | 'warning' | 'critical';
   status: Generated<'open' | 'acknowledged' | 'resolved'>;
   node_id: string | null;
