@@ -256,6 +256,15 @@ const PLANTED = [
     {},
     span('disturbed'),
   ],
+  [
+    'halted-after-the-cancel-unexplained',
+    (sample) => {
+      rollout({ version: 'v2.0.0', status: 'canceled' })(sample);
+      rpc({ haltHeight: 110 })(sample);
+    },
+    { ...FORK, ...span('called-off') },
+    span('blind'),
+  ],
   ['false-page', said({ incidents: [INCIDENT] }), {}, BAD],
   ['incident-stays-open', said({ incidents: [INCIDENT] }), span('disturbed', 'rpc', 60), span('disturbed')],
   ['advice-refused', undefined, command({ exitCode: 1, isAdvised: true }), command({ exitCode: 0, isAdvised: true })],

@@ -161,6 +161,17 @@ export const truePages: Property = {
         .map((name) => [name, `${name} has only one of its sentries left, and no incident says so`]);
     },
   }),
+  // A page for a stuck node does not say that a restart halts it again.
+  'halted-after-the-cancel-unexplained': whileHeard({
+    seconds: NOTICE_SECONDS,
+    find: ({ sample: { said, nodes, height }, history: { fork } }) => {
+      if (fork === undefined || said?.rollout?.status !== 'canceled' || height <= fork.height) return [];
+      const told = said.incidents.map(({ summary }) => summary).filter((text) => text.includes('was canceled'));
+      return Object.entries(nodes)
+        .filter(([name, node]) => node.haltHeight === fork.height && !told.some((text) => text.includes(name)))
+        .map(([name]) => [name, `${name} keeps the halt height of a canceled fork, and no incident says so`]);
+    },
+  }),
   'false-page': whileHeard({
     seconds: 0,
     find: (now) =>
