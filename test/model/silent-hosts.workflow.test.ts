@@ -111,6 +111,19 @@ describe.concurrent('a host that goes offline during its attempt', () => {
     expect(commands).toMatchObject([{ status: 'expired', deliveries: 0 }]);
   });
 
+  it('may have swapped without that command, if it never answered its arming', async () => {
+    const run = await scene();
+    wired.add(run.nodeId);
+    await run.order('start');
+    await lab.waitFor('its command', async () => lab.commands.some(({ nodeId }) => nodeId === run.nodeId));
+    const arming = { stage_goal: 'armed', stage_state: 'staging' };
+    await lab.db.updateTable('rollout_nodes').set(arming).where('node_id', '=', run.nodeId).execute();
+    await run.cut();
+    await run.order('cancel');
+    await lab.until(run.id, 'canceled');
+    await run.untilRow('skipped', 'outcome_unknown');
+  });
+
   longTest('is not rolled back for a health check that was cut short: the check starts again', async () => {
     const run = await scene();
     health.set(run.nodeId, null);
