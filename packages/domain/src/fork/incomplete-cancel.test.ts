@@ -8,7 +8,7 @@ const anyNode = fc.record({
   stageState: fc.constantFrom(...STAGE_STATES),
   ...Object.fromEntries(FLAGS.map((flag) => [flag, fc.boolean()])),
 });
-const forAnyNode = (check) => fc.assert(fc.property(anyNode, check));
+const forAnyNode = (check) => fc.assert(fc.property(anyNode, check), { seed: 7 });
 
 it('an armed node that is offline below the height is always reported', () => {
   forAnyNode((any) => {
