@@ -12,6 +12,7 @@ const HALT = `fork: { halt_height: ${FORK_HEIGHT}, halt_config: { path: /etc/app
 let api: ApiFixture;
 let chain: ArmedChain;
 let loop: Reconciler;
+let aheadMs: number;
 const sql = (text: string, ...values: unknown[]) => api.database.pool.query(text, values);
 
 beforeAll(async () => {
@@ -21,15 +22,18 @@ beforeEach(async () => {
   await sql('truncate rollouts, upcoming_upgrades, incidents cascade');
   chain = await ArmedChain.create(api, { a: {}, b: {} });
   loop = incompleteCancels(api.database.db);
+  aheadMs = 0;
 });
 afterAll(() => api.dispose());
 
 const heardIn = (name: string, interval: string) =>
   sql('update nodes set last_heartbeat_at = now() + $2::interval where id = $1', chain.nodes.get(name), interval);
 
-/** The open incidents, once the present state has lasted for a minute. */
-async function pages(): Promise<{ id: string; text: string }[]> {
-  for (const ms of [0, 60_000]) await loop.run(new Date(Date.now() + ms));
+/** The open incidents, once the present state has lasted so long. */
+async function pages(lastsMs = 60_000): Promise<{ id: string; text: string }[]> {
+  await loop.run(new Date(Date.now() + aheadMs));
+  aheadMs += lastsMs;
+  await loop.run(new Date(Date.now() + aheadMs));
   const { rows } = await sql(`select * from incidents where category = 'cancel_incomplete' and status = 'open'`);
   return rows.map(({ id, severity, summary }) => ({
     id,
@@ -117,10 +121,13 @@ it('a node that swaps after the cancel pages anew, until it has another release'
   await runs('v2.0.0');
   chain.unstageRefusal = 'already_begun';
   await agentsReturn();
+  expect(await pages(0)).toHaveLength(2);
   const swapped = await pages();
   expect(swapped).toMatchObject(page(/but a swapped to it afterwards/));
   expect(swapped[0].id).not.toBe(armed.id);
   await runs('v1.0.0');
+  // A rollback may still be undone.
+  expect(await pages(20_000)).toEqual(swapped);
   expect(await pages()).toEqual([]);
 });
 

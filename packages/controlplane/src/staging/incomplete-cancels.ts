@@ -32,7 +32,7 @@ export function incompleteCancels(db: Database): Reconciler {
   const incidents = new LastingIncidents({
     actor: 'system:staging',
     categories: [category],
-    whenOver: 'The canceled rollout no longer affects these nodes.',
+    whenOver: 'The problem is no longer reported.',
   });
   return {
     name: 'incomplete-cancels',
@@ -45,7 +45,11 @@ export function incompleteCancels(db: Database): Reconciler {
         db,
         findings.map((finding) => ({ ...finding, isExcused })),
         now,
-        { staysOpen: ({ dedupe_key }) => left.some((row) => keyOf(row) === dedupe_key) },
+        {
+          staysOpen: ({ dedupe_key }) => left.some((row) => keyOf(row) === dedupe_key),
+          // A node's version follows its swap by a heartbeat, and a rollback may still be undone.
+          flickers: () => true,
+        },
       );
     },
   };
@@ -75,7 +79,7 @@ function findingOf(rows: readonly Row[]): Finding[] {
       dedupeKey: keyOf(first),
       summary: `${chain}: ${messageOf(why)} See hoodctl rollout nodes ${rolloutId.slice(0, 8)}.`,
       reason: why,
-      lastsMs: LASTS_MS,
+      lastsMs: first.stageState === 'activated' ? 0 : LASTS_MS,
       details: { node_ids: nodeIds },
       isAccepted: ({ details }) => nodeIds.every((id) => (details.node_ids as string[]).includes(id)),
     },
