@@ -9,9 +9,11 @@ import type { RuntimeStatus } from '../../runtime/contract/runtime-adapter.ts';
 import { loadCredential } from '../../state/agent-credential.ts';
 import { isAgentRunning } from '../../state/agent-lock.ts';
 import { type Contact, readContact } from '../../state/gateway-contact.ts';
-import { type AttemptRecord, openOperations } from '../../upgrade/record/attempt-record.ts';
+import { type AttemptRecord, openOperations, payloadOf } from '../../upgrade/record/attempt-record.ts';
 import { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { serviceOf } from '../../upgrade/record/service-of.ts';
+import { type StagedCommand, StagedCommands } from '../../upgrade/staging/staged-commands.ts';
+import { activationOf } from '../../upgrade/staging/staging.ts';
 import { type Version, versionNames } from '../rollback/rollback-preview.ts';
 
 /** What `hoodcloud-agent status` reports, and prints with `--json`. */
@@ -45,6 +47,8 @@ export interface ComponentStatus {
   readonly running: Version;
   readonly installed: Version;
   readonly open: OpenAttempt | null;
+  /** The release that the agent swaps by itself at a fork's height; null if there is none. */
+  readonly armed: { readonly version: string; readonly height: number } | null;
   readonly error: string | null;
 }
 
@@ -125,8 +129,15 @@ async function componentStatus(
     running: version(status?.runningChecksum ?? null),
     installed: version(status?.installedChecksum ?? null),
     open: openAttempt(records),
+    armed: armingOf(await StagedCommands.look(config.state_dir).of(component.binary_name)),
     error,
   };
+}
+
+function armingOf(staged: StagedCommand | null): ComponentStatus['armed'] {
+  const activation = staged && activationOf(staged);
+  if (!staged || !activation || Date.now() >= (activation.expiresAtMs ?? Number.POSITIVE_INFINITY)) return null;
+  return { version: payloadOf(staged).targetVersion, height: activation.height };
 }
 
 /** The unfinished attempt, if any. A component has at most one. */
@@ -163,11 +174,14 @@ export function statusText(report: StatusReport): string {
 
 function componentLines(component: ComponentStatus): string[] {
   const { binary_name, service, runtime, held, main_pid, restarts, running, installed, open, error } = component;
-  const { stays_down, warning } = component;
+  const { stays_down, warning, armed } = component;
   const lines = [
     `${binary_name}  ${stateText(component)}${held ? `, held down${stays_down ? '' : ' by an upgrade'}` : ''}  (${runtime}: ${service})`,
     ...(stays_down ? [`  stays down, because ${stays_down}`] : []),
     ...(warning ? [`  Warning: ${warning}`] : []),
+    ...(armed
+      ? [`  armed      for ${armed.version} at height ${armed.height}, until the control plane disarms it`]
+      : []),
   ];
   if (error !== null) return [...lines, `  its status can't be read: ${error}`, ...openLines(component)];
   lines.push(

@@ -30,6 +30,8 @@ export interface AttemptRecord {
   readonly createdAtMs: number;
   /** For a manual rollback: the attempt that it rolls back. */
   readonly undoes?: string;
+  /** For a manual rollback across a fork that was called off: keeps its halt height out of the restored config. */
+  readonly afterRestore?: ConfigKeys;
   /** Of an upgrade for a plan on a node under Cosmovisor. */
   readonly cosmovisor?: CosmovisorFork;
   /**
@@ -42,13 +44,16 @@ export interface AttemptRecord {
 /** The change that sets or clears a halt height, or none at all for a validator that is to dial its peers again. */
 export type RestartCause = KeyChange | 'reconnect';
 
-export interface KeyChange {
-  readonly path: string;
-  readonly edit: FileEdit;
+export interface KeyChange extends ConfigKeys {
   /** What the undo writes; undefined removes the key. */
   readonly previous: ConfigValue | undefined;
   /** Once the node has been stopped, the undo starts it with the new value too. */
   readonly outlastsUndo?: boolean;
+}
+
+export interface ConfigKeys {
+  readonly path: string;
+  readonly edit: FileEdit;
 }
 
 /** One operation that was commanded for the attempt. */
@@ -144,6 +149,6 @@ export function earlierSwap(
 }
 
 /** The UPGRADE payload stored in a record. */
-export function payloadOf({ payload }: AttemptRecord): UpgradePayload {
+export function payloadOf({ payload }: Pick<AttemptRecord, 'payload'>): UpgradePayload {
   return fromJson(UpgradePayloadSchema, payload);
 }

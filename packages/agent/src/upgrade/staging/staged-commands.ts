@@ -47,6 +47,11 @@ export class StagedCommands {
     return new StagedCommands(folder);
   }
 
+  /** For reading only, so it creates nothing. */
+  static look(stateDir: string): Pick<StagedCommands, 'of'> {
+    return new StagedCommands(join(stateDir, 'staged'));
+  }
+
   /** Null if nothing is staged for the component, or if its file is invalid and it must be staged again. */
   async of(binaryName: string): Promise<StagedCommand | null> {
     const path = this.#pathOf(binaryName);

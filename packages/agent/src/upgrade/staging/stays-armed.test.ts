@@ -5,6 +5,7 @@ import { ArtifactKind, type CommandResult, CommandType, Operation, Outcome } fro
 import { longTest } from '@hoodcloud/testkit/long-test';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { checksumOf } from '../../host/file-hash.ts';
+import { statusReport, statusText } from '../../local-cli/status/status-report.ts';
 import { writeWithFolders } from '../../testing/conformance/conformance.ts';
 import { ProcessHost } from '../../testing/process-host.ts';
 import { testArtifact } from '../../testing/runtime/test-artifacts.ts';
@@ -147,6 +148,14 @@ longTest('an agent that was killed while the release had made room finds it agai
   await writeWithFolders(aside[0] ?? '', 'another release', 0o755);
   await host.startAgent();
   await expectSwapTo(fork);
+});
+
+test('the status on the host shows the arming, also without the agent', async () => {
+  await host.stopAgent();
+  expect(statusText(await statusReport(host.config))).toMatch(/armed {6}.*at height 500/);
+  await host.startAgent();
+  await send(Operation.STAGE, fork);
+  expect((await statusReport(host.config)).components).toMatchObject([{ armed: null }]);
 });
 
 test.each([
