@@ -55,6 +55,7 @@ function addRollback(withConfig: WithConfig): void {
     .argument('[binary_name]', 'the component; required if the host has several')
     .option('--attempt <id>', 'restore the state from before this attempt (see `history`) instead of the latest')
     .option('--keep-data', 'start the earlier version on the chain data as it is, instead of its checkpoint', false)
+    .option('--clear-halt-height', 'do not restore the halt height of a fork that was called off', false)
     .option('-y, --yes', 'do not ask for confirmation', false)
     .option('--acknowledge-state-risk', 'with --yes, roll back although the upgrade was a fork', false)
     .option('--dry-run', 'only show what would be done', false)

@@ -6,6 +6,7 @@ import type { ExecutionProgress } from '../../upgrade/executor/executor.ts';
 import type { AttemptStore } from '../../upgrade/record/attempt-store.ts';
 import { type ServiceEnvironment, serviceOf } from '../../upgrade/record/service-of.ts';
 import type { UpgradeHandler } from '../../upgrade/upgrade-handler.ts';
+import { forkCrossedBy } from './crossed-fork.ts';
 import { type GoBack, planRollback, type RollbackPlan } from './rollback-plan.ts';
 import { describeRollback, type RollbackPreview } from './rollback-preview.ts';
 import { checkpointPolicySince, rollbackOrder } from './rollback-request.ts';
@@ -19,6 +20,7 @@ export interface AgreedRollback {
   /** The operator named the attempt explicitly. */
   readonly named: boolean;
   readonly restoreData?: DataRestore;
+  readonly clearHaltHeight?: boolean;
 }
 
 export interface LocalRollbackOptions extends Pick<ServiceEnvironment, 'firstContact'> {
@@ -64,9 +66,11 @@ export class LocalRollback {
         );
       }
       if (plan.kind === 'go_back') {
-        const checkpoint = checkpointPolicySince(await this.#records(component), plan.record);
+        const records = await this.#records(component);
+        const checkpoint = checkpointPolicySince(records, plan.record);
         const data = checkpoint && { checkpoint, restoreData: agreed.restoreData ?? DataRestore.UNSPECIFIED };
-        const order = rollbackOrder(component, plan, this.#options.now(), data);
+        const afterRestore = agreed.clearHaltHeight ? forkCrossedBy(plan, records)?.withoutHalt : undefined;
+        const order = { ...rollbackOrder(component, plan, this.#options.now(), data), afterRestore };
         return this.#listening(order.request.attemptId, onProgress, () => operations.perform(order));
       }
       if (agreed.restoreData === DataRestore.NEVER) plan.record.progress.keepsData = true;

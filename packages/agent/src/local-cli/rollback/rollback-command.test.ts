@@ -2,7 +2,7 @@ import { readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Outcome } from '@hoodcloud/contracts/wire/agent-v1';
 import { longTest } from '@hoodcloud/testkit/long-test';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { nodeStart, nodeStop } from '../../app/node-commands.ts';
 import { intentFile } from '../../lifecycle/state-file.ts';
 import { lockAgent } from '../../state/agent-lock.ts';
@@ -82,6 +82,38 @@ it('goes back across a fork only if that is acknowledged, also from a later patc
   expect(said.at(-1)).toContain('cannot follow the chain');
   expect(await rollBack({ ...across, acknowledgeStateRisk: true })).toBe(0);
   expect(await host.file('etc', 'config.toml')).toBe('peers = 10\n');
+});
+
+describe('across a fork by halt height', () => {
+  const ACROSS = { yes: true, acknowledgeStateRisk: true };
+  const config = (height: number, peers: number) => `halt-height = ${height}\npeers = ${peers}\n`;
+
+  beforeEach(async () => {
+    const path = join(host.folder, 'etc', 'config.toml');
+    const edit = (key: string, valueJson: string) => ({ path, format: 'toml', keys: [{ key, valueJson }] });
+    await writeFile(path, config(500, 10));
+    await host.startAgent();
+    const swap = { fork: { height: 500n }, haltConfig: edit('halt-height', '500'), configEdits: [edit('peers', '99')] };
+    await host.upgrade('attempt-1', 'runs', { ...swap, configFiles: [] });
+  });
+
+  it('sets the height again, and says so first', async () => {
+    expect(await rollBack(ACROSS)).toBe(0);
+    expect(said[0]).toMatch(/halt height 500 is set again.*--clear-halt-height/);
+    expect(await host.file('etc', 'config.toml')).toBe(config(500, 10));
+  });
+
+  it('leaves only the height out on request, and can be rolled back itself', async () => {
+    expect(await rollBack({ ...ACROSS, clearHaltHeight: true, json: true })).toBe(0);
+    expect(await host.file('etc', 'config.toml')).toBe(config(0, 10));
+    expect(await rollBack({ ...ACROSS, attempt: JSON.parse(said.at(-1)).attempt_id })).toBe(0);
+    expect(await host.file('etc', 'config.toml')).toBe(config(0, 99));
+  });
+
+  it('refuses that request for a later patch', async () => {
+    await host.upgrade('attempt-2', 'runs', { configFiles: [] });
+    await expect(rollBack({ ...ACROSS, clearHaltHeight: true })).rejects.toThrow(/restores no halt height/);
+  });
 });
 
 it("goes back from a fork's release that has stayed installed only when the risk is acknowledged", async () => {

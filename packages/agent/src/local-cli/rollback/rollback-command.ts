@@ -15,6 +15,7 @@ export interface RollbackOptions {
   readonly yes: boolean;
   readonly keepData?: boolean;
   readonly acknowledgeStateRisk?: boolean;
+  readonly clearHaltHeight?: boolean;
   readonly dryRun: boolean;
   readonly json: boolean;
 }
@@ -28,6 +29,11 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
   const binaryName = componentNamed(config, options.component);
   const hand = await openLocalRollback(config);
   const preview = await hand.preview(binaryName, options.attempt);
+  const { clearHaltHeight = false } = options;
+  if (clearHaltHeight && !preview.restores_halt_height) {
+    const why = 'this rollback restores no halt height, so run it without --clear-halt-height. Nothing was done';
+    throw new AgentError('nothing_to_roll_back', why);
+  }
   if (options.dryRun) {
     io.out(options.json ? JSON.stringify(preview, null, 2) : previewText(oneLineIn(preview), hand.by, options));
     return 0;
@@ -36,7 +42,13 @@ export async function rollbackCommand(config: AgentConfig, options: RollbackOpti
   await requireYes(preview, options, io);
   const asShown = preview.checkpoint_taken_at ? DataRestore.REQUIRED : DataRestore.UNSPECIFIED;
   const restoreData = options.keepData ? DataRestore.NEVER : asShown;
-  const agreed = { kind: preview.kind, attemptId: preview.attempt_id, named: options.attempt !== null, restoreData };
+  const agreed = {
+    kind: preview.kind,
+    attemptId: preview.attempt_id,
+    named: options.attempt !== null,
+    restoreData,
+    clearHaltHeight,
+  };
   let reported = '';
   const result = await hand.rollBack(binaryName, agreed, ({ action, note }) => {
     const line = note === '' ? action : note;
@@ -92,7 +104,7 @@ function isUnconfirmed({ stoppedAs }: CommandResult): boolean {
 function previewText(
   preview: RollbackPreview,
   by: OpenedRollback['by'],
-  { keepData = false }: RollbackOptions,
+  { keepData = false, clearHaltHeight = false }: RollbackOptions,
 ): string {
   const { binary_name, service, attempt_id, began_at, confirmed, from, to, backup, steps, kind } = preview;
   const what = {
@@ -115,9 +127,16 @@ function previewText(
     ...steps.map((step, index) => `  ${index + 1}. ${step}`),
     '',
     ...(preview.fork_height ? [`Warning: ${forkRiskText(preview.fork_height)}`] : []),
+    ...(preview.restores_halt_height ? [haltHeightText(preview, clearHaltHeight)] : []),
     dataText(preview, keepData),
     who,
   ].join('\n');
+}
+
+function haltHeightText({ fork_height: height }: RollbackPreview, isCleared: boolean): string {
+  return isCleared
+    ? `The halt height ${height} stays cleared. If the fork does take place, the earlier version runs past it and spoils its data.`
+    : `The halt height ${height} is set again, so the node halts or does not start. If the fork was called off, pass --clear-halt-height.`;
 }
 
 function dataText(

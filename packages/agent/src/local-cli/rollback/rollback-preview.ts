@@ -5,6 +5,7 @@ import { backupDirOf } from '../../upgrade/attempt/attempt-run.ts';
 import type { Component } from '../../upgrade/executor/action.ts';
 import { type AttemptRecord, payloadOf } from '../../upgrade/record/attempt-record.ts';
 import { recordedRequest } from '../../upgrade/record/upgrade-request.ts';
+import { forkCrossedBy } from './crossed-fork.ts';
 import type { RollbackPlan } from './rollback-plan.ts';
 import { checkpointPolicySince } from './rollback-request.ts';
 
@@ -28,6 +29,8 @@ export interface RollbackPreview {
   readonly downgrade_damages_data: boolean;
   /** The height of a fork that it goes back across; null if there is none. */
   readonly fork_height: number | null;
+  /** A config that it restores has that fork's halt height. */
+  readonly restores_halt_height: boolean;
   /** The steps, in order. */
   readonly steps: readonly string[];
 }
@@ -70,6 +73,7 @@ export async function describeRollback(
   const checkpoint = await component.checkpoints?.find(
     plan.kind === 'finish' ? (record.undoes ?? '') : record.attemptId,
   );
+  const fork = forkCrossedBy(plan, records);
   const isUsable = checkpoint && ['ready', 'clearing', 'filling'].includes(checkpoint.state);
   return {
     binary_name: component.binaryName,
@@ -83,7 +87,8 @@ export async function describeRollback(
     backup: backupDirOf(component, record.attemptId),
     checkpoint_taken_at: isUsable ? new Date(checkpoint.takenAtMs).toISOString() : null,
     downgrade_damages_data: Boolean(checkpointPolicySince(records, record)?.damageStatedBy),
-    fork_height: plan.kind === 'go_back' ? forkSince(records, record) : keptFork(record),
+    fork_height: fork?.height ?? null,
+    restores_halt_height: fork?.withoutHalt !== undefined,
     steps: [
       ...(plan.kind === 'go_back'
         ? [`back up the current files, ${isReplaced ? NOT_RUNNING : 'so that the rollback can be undone'}`]
@@ -102,28 +107,6 @@ export async function describeRollback(
       ),
     ],
   };
-}
-
-function forkSince(records: readonly AttemptRecord[], undone: AttemptRecord): number | null {
-  const completed = records.filter(({ outcome }) => outcome === 'completed');
-  const isInEffect = ({ attemptId }: AttemptRecord): boolean =>
-    !completed.some((later) => payloadOf(later).undoesAttemptId === attemptId && isInEffect(later));
-  for (const record of completed.filter((one) => one.createdAtMs >= undone.createdAtMs && isInEffect(one))) {
-    const height = forkOf(record);
-    if (height !== null) return height;
-  }
-  return null;
-}
-
-/** Somebody may have started the release since, and the node crossed. */
-function keptFork(record: AttemptRecord): number | null {
-  return record.progress.keepsRelease ? forkOf(record) : null;
-}
-
-/** A swap at a height without a plan or a halt config may have been no fork. */
-function forkOf(record: AttemptRecord): number | null {
-  const { activation, fork = activation, haltConfig, undoesAttemptId } = payloadOf(record);
-  return fork && undoesAttemptId === '' && (fork.planName !== '' || haltConfig) ? Number(fork.height) : null;
 }
 
 function configPaths(plan: RollbackPlan): string[] {

@@ -32,6 +32,13 @@ export async function readDocument(
   throw new AgentError('config_edit_refused', `${path} cannot be edited: ${why}`);
 }
 
+/** Sets keys without a journal, so the caller's undo must put them back. */
+export async function writeKeys(runtime: RuntimeAdapter, path: string, edit: FileEdit): Promise<void> {
+  const document = await readDocument(runtime, path, edit);
+  const edited = document.edit(edit.keys);
+  if (edited !== document) await runtime.writeConfig(path, edited.content);
+}
+
 /** What an edit makes of the file as it is now. Writes nothing. @throws AgentError `config_edit_refused` */
 export async function plannedEdit(runtime: RuntimeAdapter, path: string, edit: FileEdit): Promise<FileChange> {
   const document = await readDocument(runtime, path, edit);

@@ -1,9 +1,7 @@
-import type { FileEdit } from '../../config-edits/formats/config-syntax.ts';
-import type { RuntimeAdapter } from '../../runtime/contract/runtime-adapter.ts';
 import type { BeforeState, Component, UpgradeAction } from '../executor/action.ts';
 import { mayHaveHalted } from '../fork/halt-notice.ts';
 import type { AttemptRecord, KeyChange } from '../record/attempt-record.ts';
-import { readDocument } from './edited-configs.ts';
+import { writeKeys } from './edited-configs.ts';
 
 /** A node that is down only gets the key, which it reads at its next start. */
 export function needsRestart({ mainPid, crashed, wantedRunning }: BeforeState): boolean {
@@ -32,20 +30,15 @@ export function writeKey(
   component: Component,
   { path, edit, previous, outlastsUndo }: KeyChange,
 ): UpgradeAction {
-  const write = async (runtime: RuntimeAdapter, keys: FileEdit['keys']): Promise<void> => {
-    const document = await readDocument(runtime, path, edit);
-    const edited = document.edit(keys);
-    if (edited !== document) await runtime.writeConfig(path, edited.content);
-  };
   return {
     name: 'write_configs',
     timeoutMs: ({ budgets }) => budgets.configsMs,
     isAlreadyDone: async () => false,
-    execute: ({ runtime }) => write(runtime, edit.keys),
+    execute: ({ runtime }) => writeKeys(runtime, path, edit),
     compensate: async ({ runtime }) => {
       const keys = edit.keys.map((key) => ({ ...key, value: previous }));
       const stays = (outlastsUndo && reachedStop(record)) || (await hasHaltedOnKey(record, component));
-      if (!stays) await write(runtime, keys);
+      if (!stays) await writeKeys(runtime, path, { ...edit, keys });
     },
   };
 }

@@ -1,5 +1,6 @@
 import type { ActionParams, UpgradeAction } from '../executor/action.ts';
-import { CONFIG_JOURNAL, editsToRevert, revertEdits, writeEdits } from './edited-configs.ts';
+import type { ConfigKeys } from '../record/attempt-record.ts';
+import { CONFIG_JOURNAL, editsToRevert, revertEdits, writeEdits, writeKeys } from './edited-configs.ts';
 import { ensureStopped } from './stop-conditions.ts';
 
 /**
@@ -40,6 +41,18 @@ export const writeConfigs: UpgradeAction = {
     await CONFIG_JOURNAL.remove(backupDir);
   },
 };
+
+/** Sets keys in a file that the step restores. Its undo puts that whole file back. */
+export function writeConfigsThen(keys: ConfigKeys | undefined): UpgradeAction {
+  if (keys === undefined) return writeConfigs;
+  return {
+    ...writeConfigs,
+    execute: async (params) => {
+      await writeConfigs.execute(params);
+      await writeKeys(params.runtime, keys.path, keys.edit);
+    },
+  };
+}
 
 async function unwritten({ runtime, configFiles }: ActionParams): Promise<ActionParams['configFiles']> {
   // A restore is always repeated, because only the backup knows whether the file existed. So is an edit: even one that

@@ -10,7 +10,7 @@ import { needsRestart, writeKey } from '../actions/restart-actions.ts';
 import { startNode, stopNode } from '../actions/stop-and-start.ts';
 import { awaitingInstaller } from '../actions/stop-conditions.ts';
 import { vendorHookAction } from '../actions/vendor-hook.ts';
-import { reloadDaemon, writeConfigs } from '../actions/write-configs.ts';
+import { reloadDaemon, writeConfigsThen } from '../actions/write-configs.ts';
 import { preUpgradeSteps, underCosmovisor } from '../cosmovisor/cosmovisor-actions.ts';
 import { copiesCheckpoints, keepingPlans } from '../cosmovisor/cosmovisor-fork.ts';
 import type { UpgradeAction } from '../executor/action.ts';
@@ -61,7 +61,7 @@ export async function stepsOf(
     ...hooksAt(attempt, 'before_install'),
     ...checkpoint.apply,
     installArtifact,
-    writeConfigs,
+    writeConfigsThen(record.afterRestore),
     reloadDaemon,
     ...(fork ? preUpgradeSteps(fork) : []),
     ...hooksAt(attempt, 'after_install'),

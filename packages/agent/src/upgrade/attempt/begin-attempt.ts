@@ -18,7 +18,7 @@ import { stepsOf } from './attempt-steps.ts';
  * @throws AgentError `host_unsettled` while an earlier attempt holds the service down
  */
 export async function beginAttempt(
-  { request, component, payload, undoes }: Omit<AttemptCommand, 'commandId' | 'deadlineAtMs'>,
+  { request, component, payload, undoes, afterRestore }: Omit<AttemptCommand, 'commandId' | 'deadlineAtMs'>,
   environment: ServiceEnvironment,
 ): Promise<AttemptRecord> {
   const before = await findBeforeState(serviceOf(environment, component), request.budgets.stableMs);
@@ -28,7 +28,11 @@ export async function beginAttempt(
     payload,
     createdAtMs: environment.now(),
   };
-  return { ...newRecord(attempt, before), ...(undoes !== undefined && { undoes }) };
+  return {
+    ...newRecord(attempt, before),
+    ...(undoes !== undefined && { undoes }),
+    ...(afterRestore && { afterRestore }),
+  };
 }
 
 /**

@@ -239,6 +239,7 @@ export interface AttemptCommand {
   readonly component: Component;
   /** For a manual rollback: the attempt that it rolls back. */
   readonly undoes?: string;
+  readonly afterRestore?: AttemptRecord['afterRestore'];
   /** What staging found under Cosmovisor, which may have switched since. */
   readonly stagedFork?: CosmovisorFork | null;
   readonly prepared?: PreparedSteps | null;
