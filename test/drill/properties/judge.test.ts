@@ -257,7 +257,7 @@ const PLANTED = [
     span('disturbed'),
   ],
   [
-    'halted-after-the-cancel-unexplained',
+    'cancel-left-unexplained',
     (sample) => {
       rollout({ version: 'v2.0.0', status: 'canceled' })(sample);
       rpc({ haltHeight: 110 })(sample);

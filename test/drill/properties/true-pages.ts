@@ -161,15 +161,22 @@ export const truePages: Property = {
         .map((name) => [name, `${name} has only one of its sentries left, and no incident says so`]);
     },
   }),
-  // A page for a stuck node does not say that a restart halts it again.
-  'halted-after-the-cancel-unexplained': whileHeard({
+  // A page for a stuck node does not say that a restart halts it again, and one that has swapped may look well.
+  'cancel-left-unexplained': whileHeard({
     seconds: NOTICE_SECONDS,
-    find: ({ sample: { said, nodes, height }, history: { fork } }) => {
+    find: (now) => {
+      const [{ said, nodes, height }, { fork }] = [now.sample, now.history];
       if (fork === undefined || said?.rollout?.status !== 'canceled' || height <= fork.height) return [];
+      const swappedSince = (name: string): boolean =>
+        nodes[name]?.release === fork.release &&
+        now.history.samples.some(
+          (one) => one.said?.rollout?.status === 'canceled' && one.height < fork.height && one.nodes[name]?.process,
+        );
       const told = said.incidents.map(({ summary }) => summary).filter((text) => text.includes('was canceled'));
       return Object.entries(nodes)
-        .filter(([name, node]) => node.haltHeight === fork.height && !told.some((text) => text.includes(name)))
-        .map(([name]) => [name, `${name} keeps the halt height of a canceled fork, and no incident says so`]);
+        .filter(([name, node]) => node.haltHeight === fork.height || swappedSince(name))
+        .filter(([name]) => !told.some((text) => text.includes(name)))
+        .map(([name]) => [name, `${name} has the halt height or release of a canceled fork, and no incident says so`]);
     },
   }),
   'false-page': whileHeard({
