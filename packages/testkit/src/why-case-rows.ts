@@ -72,10 +72,14 @@ function placed({ chain }: Placing, ask: PlacedCase['ask'], rolloutId: string | 
         const who = typeof params.who === 'string' ? { who: rename(params.who) } : {};
         const budget = typeof params.budget === 'string' ? { budget: rename(params.budget) } : {};
         const detail = code === 'rollback_failed' ? { detail: rename(String(params.detail)) } : {};
+        const what = code === 'cancel_incomplete' ? { what: rename(String(params.what)) } : {};
         const of = params.chain === undefined ? {} : { chain };
         const other =
           typeof params.rollout === 'string' ? { rollout: names.get(params.rollout)?.id ?? params.rollout } : {};
-        return messageOf({ code, params: { ...params, ...named, ...who, ...budget, ...detail, ...of, ...other } });
+        return messageOf({
+          code,
+          params: { ...params, ...named, ...who, ...budget, ...detail, ...what, ...of, ...other },
+        });
       }),
   };
 }
@@ -250,6 +254,7 @@ async function placeRow(
     ended_at: at(row.endedAt),
     duration_ms: row.durationMs,
     stage_state: row.stageState ?? null,
+    stage_goal: row.status === 'skipped' && row.stageState ? 'unstaged' : null,
     error_code: row.failureClass ? ERROR_CODES[row.failureClass] : null,
   });
   const of = {

@@ -110,15 +110,10 @@ async function order(
   }
   const rollout = await untilTaken(io, id, control);
   const wanted = control.name === 'rollback' ? 'rollback' : rollout.direction;
-  if (control.name === 'cancel' && rollout.activation !== 'rollout') io.remark(stillArmed(id));
   if (watch) return watchRollout(io, id, { since: before?.items.at(-1), wanted });
   io.answer(rollout, (answer) => renderRollout(answer, io.context.now()));
   if (!isEndedRollout(rollout.status)) io.remark(`Requested. Next: hoodctl rollout status ${id} --watch`);
   return undefined;
-}
-
-function stillArmed(id: string): string {
-  return `A node can still be swapped while it is armed, and halt while it has a halt height. Check: hoodctl rollout nodes ${id}`;
 }
 
 /**

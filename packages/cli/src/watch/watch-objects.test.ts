@@ -143,12 +143,3 @@ it('a group that waits for an approval names the rollout to approve', async () =
   const { code, out } = await runWith(() => ({ body }), 'group', 'status', ROLLOUT_ID, '--watch');
   expect([code, out.trim().split('\n').at(-1)]).toEqual([3, 'Next: hoodctl rollout approve asks']);
 });
-
-it.each([
-  ['height', true],
-  ['rollout', false],
-])('a cancel warns of nodes that are still armed if the activation is by %s: %s', async (activation, warns) => {
-  const answer = async () => Response.json(rolloutView({ status: 'canceled', activation }));
-  const { out, err } = await runAgainst(answer, ['rollout', 'cancel', ROLLOUT_ID]);
-  expect((out + err).includes(`Check: hoodctl rollout nodes ${ROLLOUT_ID}`)).toBe(warns);
-});

@@ -87,10 +87,11 @@ export class LastingIncidents {
           preceded_by: namesRollout && (await rolloutBefore(tx, finding)),
         };
         const id = await openIncident(tx, { ...finding, ...textOf(finding, context), actor });
-        if (finding.nodeId) openedFor.set(finding.nodeId, id);
+        const subject = finding.nodeId ?? finding.rolloutId;
+        if (subject) openedFor.set(subject, id);
       }
-      for (const { id, node_id } of over) {
-        const next = openedFor.get(node_id);
+      for (const { id, node_id, rollout_id } of over) {
+        const next = openedFor.get(node_id ?? rollout_id);
         const end = next ? { why: 'The problem has changed.', replaced_by: next } : { why: whenOver };
         await resolveIncident(tx, { id, actor, reason: end.why }, end);
       }

@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { nextStep } from '@hoodcloud/contracts/http/view-text';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import type { Reconciler } from '../feature/feature.ts';
 import { resolveIncident } from '../incidents/incident-service.ts';
 import { ArmedChain, FORK, FORK_HEIGHT } from '../testing/automatic/armed-chain.ts';
@@ -91,6 +92,33 @@ it('a cancel that only waits for its turn pages nobody, but does not end a page 
   expect([open.length, await pages()]).toEqual([1, open]);
 });
 
+it.each([
+  ['pages at once for a node that is still armed', false, 1],
+  ['waits for the agent of a node that only has its halt height', true, 0],
+])('a control plane that has just returned %s', async (_, wasDisarmed, count) => {
+  const fork = await chain.start('v2.0.0', 'b', HALT);
+  if (wasDisarmed) await chain.control(fork, 'pause');
+  await cancelWithout(fork, 'a');
+  onTestFinished(() => sql('delete from gateways').then(() => undefined));
+  await sql(
+    `insert into gateways (gateway_id, seen_at, agents_back_by) values ('g', now(), now() + interval '1 minute')`,
+  );
+  expect(await pages(20_000)).toHaveLength(count);
+});
+
+it('the status of the rollout names the nodes, until the cancel has reached them', async () => {
+  const fork = await chain.start('v2.0.0', 'b', FORK);
+  const why = async () => (await api.call('GET', `/rollouts/${fork}`)).body.why;
+  await cancelWithout(fork);
+  expect(await why()).toMatchObject([
+    { sentence: expect.stringMatching(/but a\.\S+, b\.\S+ may still be swapped/) },
+    { code: 'canceled_by_operator' },
+  ]);
+  expect(nextStep(await why())).toContain('hoodctl rollout nodes');
+  await agentsReturn();
+  expect(await why()).toMatchObject([{ code: 'canceled_by_operator' }]);
+});
+
 it('a halt height that its agent refuses to clear pages', async () => {
   const fork = await chain.start('v2.0.0', 'b', HALT);
   chain.unstageRefusal = 'binary_replaced';
@@ -121,8 +149,9 @@ it('a node that swaps after the cancel pages anew, until it has another release'
   await runs('v2.0.0');
   chain.unstageRefusal = 'already_begun';
   await agentsReturn();
-  expect(await pages(0)).toHaveLength(2);
-  const swapped = await pages();
+  const swapped = await pages(0);
+  const ends = await sql(`select data from events where kind = 'incident_resolved' and subject_id = $1`, armed.id);
+  expect(ends.rows).toMatchObject([{ data: { replaced_by: swapped[0].id } }]);
   expect(swapped).toMatchObject(page(/but a swapped to it afterwards/));
   expect(swapped[0].id).not.toBe(armed.id);
   await runs('v1.0.0');

@@ -46,6 +46,7 @@ const NO_HOLD: readonly ReasonCode[] = [
   'canary_observation',
   'waiting_for_approval',
   'second_person_needed',
+  'cancel_incomplete',
 ];
 
 /** Who requested the control in progress, and why. The decision itself does not include that. */
@@ -86,7 +87,7 @@ function reasonsOf(context: DecisionContext, decision: RolloutDecision, stored: 
 export function explainRollout(snapshot: RolloutSnapshot, stored: Reason | null, now: number): RolloutExplanation {
   const context = decisionContext(snapshot, now);
   const decision = decideNext(snapshot, now);
-  const reasons = reasonsOf(context, decision, stored);
+  const reasons = [...(snapshot.leftover ? [snapshot.leftover] : []), ...reasonsOf(context, decision, stored)];
   const holds = reasons.filter(({ code }) => !NO_HOLD.includes(code) && !holdsSomeNodes(code));
   const starting = new Set(decision.kind === 'run' ? decision.nodes.map(({ nodeId }) => nodeId) : []);
   return { context, decision, reasons, holds, starting, turn: turnOf(context) };

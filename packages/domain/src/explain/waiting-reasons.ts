@@ -62,6 +62,10 @@ export const WAITING_REASONS = {
     next: 'Create another rollout for the remaining nodes, or roll back.',
     withoutRollback: 'Start a new upgrade when you have a release to install (hoodctl upgrade).',
   },
+  cancel_incomplete: {
+    from: 'control',
+    next: 'Check each node (hoodctl rollout nodes). Online nodes are disarmed and cleared by themselves; for the others, follow the runbook of the incident (hoodctl incident list).',
+  },
   rollback_draining: { from: 'control', next: NOTHING },
   rollback_by_operator: { from: 'control', next: NOTHING },
   retry_by_operator: { from: 'control', next: NOTHING },
@@ -426,7 +430,6 @@ export const HISTORY_ONLY: Readonly<Record<Exclude<ReasonCode, WaitingReasonCode
   validator_jailed: 'describes an incident',
   duplicate_key: 'describes an incident',
   node_disagrees: 'describes an incident',
-  cancel_incomplete: 'describes an incident',
   version_drift: 'describes an incident',
   config_invalid: 'describes an incident',
   upgrade_not_ready: 'describes an incident',

@@ -13,7 +13,7 @@ const forAnyNode = (check) => fc.assert(fc.property(anyNode, check), { seed: 7 }
 it('an armed node that is offline below the height is always reported', () => {
   forAnyNode((any) => {
     const node = { ...any, stageState: 'armed', online: false, isPastHeight: false };
-    expect([leftoversOf(node).includes('armed'), needsPerson(node)]).toEqual([true, true]);
+    expect([leftoversOf(node).includes('armed'), needsPerson(node, true)]).toEqual([true, true]);
   });
 });
 

@@ -36,7 +36,13 @@ export function leftoversOf(node: CanceledNode): Leftover[] {
   return [...(mayBeArmed ? (['armed'] as const) : []), ...(gotHaltHeight ? (['halt_height'] as const) : [])];
 }
 
-/** Whether the leftovers stay until a person acts. A reachable agent gets its turn before the height. */
-export function needsPerson({ stageState, online }: CanceledNode): boolean {
-  return !online || stageState === 'not_ready' || stageState === 'unstaged' || stageState === 'activated';
+/**
+ * Whether the leftovers stay until a person acts. A reachable agent gets its turn before the height.
+ * @param isRecovering agents are still reconnecting after an outage of the control plane. That excuses only a halt height,
+ *   which may wait days for its restart, whereas a disarming is answered at once
+ */
+export function needsPerson(node: CanceledNode, isRecovering: boolean): boolean {
+  const { stageState, online } = node;
+  if (stageState === 'not_ready' || stageState === 'unstaged' || stageState === 'activated') return true;
+  return !online && (!isRecovering || leftoversOf(node).includes('armed'));
 }

@@ -45,6 +45,13 @@ export const ROLLOUT_CASES = {
   pausing: (now) => ofRollout({ nodes: [inFlight('a'), aRow('b')], controls: [aControl('pause', now)] }),
   canceling: (now) => ofRollout({ nodes: [inFlight('a'), aRow('b')], controls: [aControl('cancel', now)] }),
   canceled_by_operator: over('canceled', reason('canceled_by_operator', { actor: 'ann', why: 'because' })),
+  cancel_incomplete: (): WhyCase => {
+    const rollout = { status: 'canceled', activation: 'plan', startAtHeight: 100 } as const;
+    const nodes = [aRow('a', { status: 'skipped', stageState: 'armed' })];
+    const canceled = ofRollout({ rollout, nodes }, reason('canceled_by_operator', { actor: 'ann', why: 'because' }));
+    const leftover = reason('cancel_incomplete', { version: 'v2.0.0', what: 'a may still be swapped at height 100' });
+    return { ...canceled, snapshot: { ...canceled.snapshot, leftover } };
+  },
   rollback_draining: (now) => ofRollout({ nodes: [inFlight('a')], controls: [aControl('rollback', now)] }),
   rollback_by_operator: (now) =>
     ofRollout({ nodes: [ended('a', 'succeeded')], controls: [aControl('rollback', now - SECOND)] }),

@@ -27,6 +27,7 @@ import { loadQuorum, type QuorumSettings } from '../../policies/load-quorum.ts';
 import { loadTrust } from '../release/release-trust.ts';
 import { isBesideOwner } from '../store/chain-owner.ts';
 import { followersOf } from '../store/rollout-row.ts';
+import { leftoverReason, loadCanceledNodes } from './load-canceled-nodes.ts';
 import { loadCurrentBatch } from './load-current-batch.ts';
 import { withForkPositions } from './load-fork-positions.ts';
 import { loadHealthHolds, withCanaryHealth } from './load-health-holds.ts';
@@ -126,6 +127,7 @@ export async function loadRolloutSnapshot(
     budgets: await loadBudgets(db, rollout, now, only?.length === 1 ? fleet.get(only[0] ?? '') : undefined),
     quorum: await loadQuorum(db, chains, chainId, now),
     silenceCountsFrom: await silenceCountsFrom(db, now),
+    ...(rollout.status === 'canceled' && { leftover: leftoverReason(await loadCanceledNodes(db, now, rolloutId)) }),
   };
 }
 

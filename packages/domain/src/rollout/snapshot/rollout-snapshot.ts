@@ -8,6 +8,7 @@ import type { BudgetFacts } from '../../policy/disruption-budget-facts.ts';
 import type { PolicyScope, ScopedNode } from '../../policy/policy-scope.ts';
 import type { QuorumFacts } from '../../policy/quorum-facts.ts';
 import type { RuleOverride } from '../../policy/rule-override.ts';
+import type { Reason } from '../../reasons/reasons.ts';
 import type { TrustFacts } from '../../release/trust-rules.ts';
 import type { NodePresence } from '../../state/node-state.ts';
 import type { NodeUpgradeStatus } from '../../state/node-upgrade-status.ts';
@@ -66,6 +67,8 @@ export interface RolloutSnapshot {
   readonly quorum: QuorumFacts | null;
   /** Health checks that wait for an operator, oldest first; omitted if there are none. */
   readonly stalledChecks?: readonly StalledCheck[];
+  /** What a canceled fork can still do to nodes, or has done since the cancel. */
+  readonly leftover?: Reason | null;
   /** Upgraded nodes that the next batch waits for; omitted if there are none. */
   readonly catchingUp?: readonly CatchingUp[];
   /** Upgraded nodes that went wrong after their health check; omitted if there are none. */
