@@ -139,7 +139,7 @@ it('a node that has halted pages until it goes on, or another rollout takes it t
   expect(await pages()).toEqual([]);
 });
 
-it('a node that swaps after the cancel pages anew, until it has another release', async () => {
+it('a node that swaps after the cancel pages again, until it has another release', async () => {
   const fork = await chain.start('v2.0.0', 'b', FORK);
   await cancelWithout(fork, 'a');
   const [armed] = await pages();
